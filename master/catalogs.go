@@ -9,7 +9,7 @@ import (
 
 // catalogSelector returns what decides the team catalog of a submission.
 func (m *Master) catalogSelector() *catalogs.Selector {
-	return &catalogs.Selector{State: m.state, ReadBarrier: m.readBarrier, Propose: m.propose,
+	return &catalogs.Selector{Replica: lateReplica{m},
 		ListStorage: func(ctx context.Context, r *clusterpb.StorageRequest) (*clusterpb.StorageReply, error) {
 			return m.admin.ListStorage(ctx, r)
 		}}

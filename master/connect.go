@@ -22,8 +22,8 @@ func (m *Master) serveConnect(ln net.Listener) component {
 	if ln == nil {
 		return component{}
 	}
-	gateway := gateway.New(m.ctx, gateway.Deps{Log: m.log, Guard: m.guard, Servers: m.servers, State: m.fsm.State,
-		Prepare: m.servers.NewStorage().Open, ReadBarrier: m.quorum.ReadBarrier, Runs: m.servers,
+	gateway := gateway.New(m.ctx, gateway.Deps{Log: m.log, Guard: m.guard, Servers: m.servers, Replica: m.quorum,
+		Prepare: m.servers.NewStorage().Open, Runs: m.servers,
 		Secrets: m.secrets(), Gateways: m.connectGateways})
 	server := gateway.Server()
 	m.serveOn(ln, m.connectCertificates().TLS(), server)

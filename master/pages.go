@@ -7,7 +7,6 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/web/layout"
-	"github.com/firesteel/firesteel/master/admin"
 	"github.com/firesteel/firesteel/master/logs"
 	"github.com/firesteel/firesteel/master/web"
 	"github.com/firesteel/firesteel/master/web/httpapi"
@@ -23,13 +22,14 @@ func (m *Master) webHandler() http.Handler {
 		WorkerSession: m.workerSession(), WorkerTLS: m.cfg.Spark.UI.TLS.Client, History: m.sparkUIs,
 		Pass: m.pass()})
 	forms := m.admin.Forms()
+	forms.Queues = m.queuesServer().Forms()
 	forms.Schedules = m.schedulesServer().Forms()
 	forms.WithKey = m.replies.ForHTTP
 	other := web.Handler(webMaster{m}, forms)
 	other.Handle("/proxy/", m.proxy)
 	other.Handle("/t/", m.proxy)
-	other.Handle("/v1/", httpapi.New(httpapi.Deps{Admin: m.admin, Users: m.users, Queues: admin.Queues{Server: m.admin},
-		FindWorker: m.admin.FindWorker, PutUpload: m.jobs.PutUpload, Views: m.admin.Views, Actions: forms,
+	other.Handle("/v1/", httpapi.New(httpapi.Deps{Admin: m.admin, Users: m.users, Queues: m.queuesServer(),
+		FindWorker: m.admin.FindWorker, PutUpload: m.jobs.PutUpload, Views: m.admin.Cluster().Views, Actions: forms,
 		Pools: m.poolsServer(), Schedules: m.schedulesServer(), Secrets: m.secretsServer(), Status: other}))
 	m.addLogin(other)
 	var pages *ui.Server

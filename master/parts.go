@@ -72,8 +72,7 @@ func (m *Master) quorumMember() component {
 
 // openReplies opens the store that makes retries safe.
 func (m *Master) openReplies() component {
-	m.replies = &replay.Store{Log: m.log, Keys: m.cfg.Credentials, State: m.fsm.State,
-		ReadBarrier: m.quorum.ReadBarrier, Propose: m.quorum.Propose, Status: m.quorum.Status}
+	m.replies = &replay.Store{Log: m.log, Keys: m.cfg.Credentials, Replica: m.quorum, Status: m.quorum.Status}
 	return component{}
 }
 
@@ -87,9 +86,9 @@ func (m *Master) openAdmin() component {
 		dnsName = new(m.dnsName())
 	}
 	m.admin = admin.New(admin.Deps{
-		Log: m.log, MasterID: m.cfg.ID, Settings: m.cfg.Spark, State: m.fsm.State, Subscribe: m.fsm.Subscribe,
-		ReadBarrier: m.quorum.ReadBarrier, NewestState: m.quorum.NewestState, SavedState: m.quorum.SavedState,
-		Propose: m.quorum.Propose, ProposeOnce: m.quorum.ProposeOnce, Scheduling: m.scheduling, DNSName: dnsName,
+		Log: m.log, MasterID: m.cfg.ID, Settings: m.cfg.Spark, Replica: m.quorum, NewestState: m.quorum.NewestState,
+		SavedState: m.quorum.SavedState, ProposeOnce: m.quorum.ProposeOnce, Scheduling: m.scheduling,
+		DNSName:   dnsName,
 		HasLeader: func() bool { return m.node.LeaderID() != "" },
 		TransferLeadership: func(ctx context.Context, id string) error {
 			_, err := replay.Do(ctx, m.quorum.Server().TransferLeadership,
@@ -132,12 +131,11 @@ func (m *Master) openTelemetry() component {
 // serveSpark serves Spark's RPC.
 func (m *Master) serveSpark(p *ports) component {
 	m.endpoint = sparkrpc.New(m.ctx, sparkrpc.Deps{
-		Log: m.log, Settings: m.cfg.Spark, Health: m.health, State: m.fsm.State, Subscribe: m.fsm.Subscribe,
-		Propose:     m.limiter.Wrap(m.quorum.Propose),
+		Log: m.log, Settings: m.cfg.Spark, Health: m.health, Replica: m.limiter.Wrap(m.quorum),
 		OtherLeader: m.quorum.OtherLeader, ForwardDelay: m.cfg.forwardDelay, Peers: m.peers, Identifier: m.identifier,
 		AppIDs:     m.appIDs,
 		Submission: m.submission, Workers: m.workers, Relayed: m.relayedGone, BoundPorts: m.boundPorts, URL: m.URL,
-		Received: m.metrics.Received, ReadBarrier: m.submission.Ready,
+		Received: m.metrics.Received, Ready: m.submission.Ready,
 	})
 	m.env = rpcenv.New(rpcenv.Config{
 		Address: wire.Address{Host: m.cfg.Spark.Host, Port: m.sparkPort}, Memory: m.memory, Logger: m.log,
@@ -154,19 +152,19 @@ func (m *Master) serveSpark(p *ports) component {
 
 // serveGRPC serves all gRPC services.
 func (m *Master) serveGRPC(p *ports) component {
-	server := rpc.NewServer(rpc.ServerConfig{
+	services := rpc.ServerConfig{
 		Quorum: m.certificates.RevokeRemoved(m.quorum.Server()), Admin: adminService{m.admin, m},
 		Reachability: &reachability.Server{State: m.fsm.State, Probe: m.prober.Probe},
 		Peers:        &peers.Server{Registry: m.peers, Gone: func(addr wire.Address) { m.endRelay(addr) }},
-		Usage:        m.usage, Logs: m.logs, Jobs: m.jobs, Users: m.users, Queues: admin.Queues{Server: m.admin},
-		Schedules: m.schedulesServer(),
-		Secrets:   m.secretsServer(), Catalogs: m.catalogsServer(),
+		Usage:        m.usage, Logs: m.logs, Jobs: m.jobs,
 		Workers: &workers.Server{Leader: m.workers,
 			NotLeader: func() error { return m.quorum.NotLeader().GRPCStatus().Err() }},
 		Certificates: m.certificates.Server(), Guard: m.guard, Access: m.accessServer(), Applications: m.applications(),
-		Pools: m.poolsServer(), SparkURL: m.URL(), Memory: limits.NewMemory(messageMemory, m.log),
+		SparkURL: m.URL(), Memory: limits.NewMemory(messageMemory, m.log),
 		Interceptor: m.replies,
-	})
+	}
+	m.serveFeatures(&services)
+	server := rpc.NewServer(services)
 	server.Serve(p.grpc, m.node.MemberListener())
 	return component{close: server.Close}
 }

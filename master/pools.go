@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/master/admin"
 	"github.com/firesteel/firesteel/master/pools"
 	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -18,20 +17,20 @@ import (
 // joinTokenTTL limits how long an instance may wait in its provider's queue.
 const joinTokenTTL = 7 * 24 * time.Hour
 
-// workerPools returns the part of a term that starts and stops the workers of pools.
-func (d *leader) workerPools() component {
+// poolParts returns the part of a term that starts and stops the workers of pools.
+func (d *leader) poolParts() components {
 	m := d.m
 	c := pools.New(pools.Deps{
-		Log: d.log, Scheduling: m.scheduling, State: m.fsm.State, Propose: m.quorum.ProposeLocal,
+		Log: d.log, Scheduling: m.scheduling, Replica: m.quorum.AsLeader(),
 		ConfirmLead: func(ctx context.Context) error { return m.node.VerifyLeader(ctx, d.term) },
 		Provider:    m.providers(), NewToken: m.newJoinToken, Activity: d.activity, Revoke: m.revokeWorker,
 		RetainedDrivers: m.cfg.Spark.RetainedDrivers,
 	})
-	return component{handle: c.Handle, run: c.Run}
+	return components{{handle: c.Handle, run: c.Run}}
 }
 
-func (m *Master) poolsServer() admin.Pools {
-	return admin.Pools{Server: m.admin, CheckProvider: m.providers().Check, Revoke: m.revokeWorker}
+func (m *Master) poolsServer() pools.Server {
+	return pools.Server{Cluster: m.admin.Cluster(), CheckProvider: m.providers().Check, Revoke: m.revokeWorker}
 }
 
 func (m *Master) providers() pools.Programs {

@@ -4,6 +4,5 @@ import "github.com/firesteel/firesteel/master/secrets"
 
 // secretsServer returns the service that stores the secrets of users and groups.
 func (m *Master) secretsServer() *secrets.Server {
-	return &secrets.Server{Keys: m.cfg.Credentials, State: m.fsm.State, ReadBarrier: m.quorum.ReadBarrier,
-		Propose: m.quorum.Propose, Status: m.quorum.Status}
+	return &secrets.Server{Keys: m.cfg.Credentials, Replica: m.quorum, Status: m.quorum.Status}
 }

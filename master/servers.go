@@ -14,7 +14,7 @@ const serverLogTail = 32 << 10
 func (m *Master) openServers() component {
 	m.servers = servers.New(servers.Deps{
 		Log: m.log, Settings: m.cfg.Spark, Scheduling: m.scheduling, Secrets: m.secrets(), Submission: m.submission,
-		State: m.fsm.State, Subscribe: m.fsm.Subscribe, Propose: m.limiter.Wrap(m.quorum.Propose),
+		Replica: m.limiter.Wrap(m.quorum),
 		Stderr: func(ctx context.Context, driverID string) (string, error) {
 			reply, err := m.admin.ReadLogHere(ctx, &clusterpb.ReadLogRequest{DriverId: driverID, LogType: "stderr",
 				Offset: -1, Length: serverLogTail})
@@ -24,14 +24,16 @@ func (m *Master) openServers() component {
 	return component{}
 }
 
-// spareServers returns the part of a term that keeps spare Connect servers warm.
-func (d *leader) spareServers() component {
-	spares := d.m.servers.NewSpares(d.excluded)
-	return component{handle: spares.Handle, run: spares.Run}
-}
-
-// jobSessions returns the part of a term that closes the sessions of completed Connect jobs.
-func (d *leader) jobSessions() component {
-	releases := d.m.servers.NewReleases()
-	return component{handle: releases.Handle, run: releases.Run}
+// serverParts returns the parts of a term that keep spares, close the sessions of completed jobs, and stop servers.
+func (d *leader) serverParts() components {
+	manager := d.m.servers
+	spares := manager.NewSpares(d.excluded)
+	sessions := manager.NewReleases()
+	return components{
+		{handle: spares.Handle, run: spares.Run},
+		{handle: sessions.Handle, run: sessions.Run},
+		{run: manager.WithdrawUnplaced},
+		{run: manager.StopFormerMembers},
+		{run: manager.StopDrained},
+	}
 }

@@ -40,9 +40,8 @@ func (m *Master) applications() *tasks.Server {
 func (m *Master) openJobs() component {
 	m.jobs = filestore.New(filestore.Deps{
 		Log: m.log, Dir: filepath.Join(m.cfg.DataDir, backup.JobsDir), Limits: m.cfg.Spark.Files,
-		MinFree: 4*m.cfg.DiskReserve + m.cfg.filesMinFree,
-		State:   m.fsm.State, Subscribe: m.fsm.Subscribe, ReadBarrier: m.quorum.ReadBarrier,
-		Propose:      m.limiter.Wrap(m.quorum.Propose),
+		MinFree:      4*m.cfg.DiskReserve + m.cfg.filesMinFree,
+		Replica:      m.limiter.Wrap(m.quorum),
 		NextDriverID: func() (fsm.IDPattern, error) { return m.driverIDs.At(time.Now()) },
 		WaitsFor: func(d *fsm.Driver) string {
 			return view.NewReader(m.fsm.State(), m.scheduling, time.Now()).DriverWait(d).Reason

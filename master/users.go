@@ -18,8 +18,8 @@ func (m *Master) acceptUserSecrets() {
 // openUsers opens the service that manages users.
 func (m *Master) openUsers() component {
 	m.users = users.New(users.Deps{
-		Log: m.log, Settings: m.cfg.Spark, Secrets: m.secrets(), State: m.fsm.State, ReadBarrier: m.quorum.ReadBarrier,
-		Propose: m.quorum.Propose, Status: m.quorum.Status, Masters: m.quorum.MasterAddresses,
+		Log: m.log, Settings: m.cfg.Spark, Secrets: m.secrets(), Replica: m.quorum, Status: m.quorum.Status,
+		Masters:    m.quorum.MasterAddresses,
 		MastersURL: m.quorum.MastersURL, Admin: m.admin, Connect: m.connectSettings,
 		Gateways: m.connectGateways, DNSName: m.dnsName(),
 		NoteConnectUse: func(ctx context.Context, user string) { m.servers.NoteUse(ctx, user) },

@@ -73,7 +73,7 @@ func (a Access) CreateToken(ctx context.Context, r *clusterpb.CreateTokenRequest
 	if err != nil {
 		return nil, status.Errorf(codes.Internal, "read the cluster CA: %v", err)
 	}
-	state, err := a.read(ctx, false)
+	state, err := a.cluster.Read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +106,7 @@ func (a Access) CreateToken(ctx context.Context, r *clusterpb.CreateTokenRequest
 	reply := &clusterpb.CreateTokenReply{Text: text, Token: tokenView(state, &record)}
 	replay.Expect(ctx, reply)
 	if err := a.deps.Propose(ctx, &fsm.CreateToken{Token: record, Replace: r.GetReplace()}, nil); err != nil {
-		return nil, a.status(err)
+		return nil, a.cluster.Status(err)
 	}
 	a.deps.Log.Info("token created", "token", record.ID, "role", role, "user", record.User)
 	return reply, nil
@@ -119,7 +119,7 @@ func byMaster(ctx context.Context) bool {
 
 // ListTokens implements clusterpb.AccessServer.
 func (a Access) ListTokens(ctx context.Context, r *clusterpb.ListTokensRequest) (*clusterpb.ListTokensReply, error) {
-	s, err := a.read(ctx, false)
+	s, err := a.cluster.Read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +135,7 @@ func (a Access) ListTokens(ctx context.Context, r *clusterpb.ListTokensRequest) 
 // RevokeToken implements clusterpb.AccessServer.
 func (a Access) RevokeToken(ctx context.Context, r *clusterpb.RevokeTokenRequest) (*clusterpb.RevokeTokenReply, error) {
 	if _, known := a.deps.State().Token(r.GetId()); !known {
-		if s, err := a.read(ctx, false); err != nil {
+		if s, err := a.cluster.Read(ctx, false); err != nil {
 			return nil, err
 		} else if _, known = s.Token(r.GetId()); !known {
 			return nil, status.Errorf(codes.NotFound, "token %q not found; see clusterctl tokens list --all",
@@ -143,7 +143,7 @@ func (a Access) RevokeToken(ctx context.Context, r *clusterpb.RevokeTokenRequest
 		}
 	}
 	if err := a.deps.Propose(ctx, &fsm.RevokeToken{ID: r.GetId(), At: now()}, nil); err != nil {
-		return nil, a.status(err)
+		return nil, a.cluster.Status(err)
 	}
 	a.deps.Log.Info("token revoked", "token", r.GetId())
 	return &clusterpb.RevokeTokenReply{}, nil

@@ -2,7 +2,6 @@ package admin
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/firesteel/firesteel/internal/utilization"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/master/quorum/replay"
+	"github.com/firesteel/firesteel/master/requests"
 	"github.com/firesteel/firesteel/master/submission"
 	"github.com/firesteel/firesteel/master/workers/machines"
 	"github.com/firesteel/firesteel/rpc/access"
@@ -26,6 +26,7 @@ import (
 type Server struct {
 	clusterpb.UnimplementedAdminServer
 	deps      Deps
+	cluster   *requests.Cluster
 	restoring chan struct{} // full while a snapshot is being restored
 	waits     recentWaits
 }
@@ -34,23 +35,19 @@ var _ clusterpb.AdminServer = (*Server)(nil)
 
 // Deps is what a Server needs of its master.
 type Deps struct {
+	fsm.Replica
 	Log      *slog.Logger
 	MasterID string
 	Settings config.Master
 	// Scheduling is the settings that the master schedules with.
 	Scheduling scheduler.Settings
 
-	State       func() *fsm.State
-	Subscribe   func() (*fsm.State, *fsm.Subscription)
-	ReadBarrier func(ctx context.Context) error // returns when State has all that was committed before the call
 	// NewestState returns the newest state that this master has without asking another one;
 	// SavedState reads that of its data directory.
 	NewestState func(ctx context.Context) (*fsm.State, error)
 	SavedState  func(ctx context.Context) (*fsm.State, error)
-	// Propose has a command committed by the leader and fills result, which may be nil. ProposeOnce
-	// does so at most once for all commands with the same request id, and returns the index of the
+	// ProposeOnce is Propose, but at most once for all commands with the same request ID. It returns the index of the
 	// log entry.
-	Propose     func(ctx context.Context, c fsm.Command, result any) error
 	ProposeOnce func(ctx context.Context, request string, c fsm.Command, result any) (index uint64, err error)
 
 	HasLeader func() bool
@@ -86,56 +83,15 @@ type Deps struct {
 }
 
 // New returns a Server.
-func New(d Deps) *Server { return &Server{deps: d, restoring: make(chan struct{}, 1)} }
-
-// read returns the state to answer from: all that was committed before the request or, if it may be
-// stale, what this master has.
-func (a *Server) read(ctx context.Context, stale bool) (*fsm.State, error) {
-	if !stale {
-		if err := a.deps.ReadBarrier(ctx); err != nil {
-			return nil, a.status(err)
-		}
-		return a.deps.State(), nil
-	}
-	s, err := a.deps.NewestState(ctx)
-	if err != nil {
-		return nil, a.status(err)
-	}
-	return s, nil
+func New(d Deps) *Server {
+	a := &Server{deps: d, restoring: make(chan struct{}, 1)}
+	a.cluster = &requests.Cluster{Replica: d.Replica, Log: d.Log, Settings: &a.deps.Settings, Scheduling: d.Scheduling,
+		NewestState: d.NewestState, RaftStatus: d.Status, NoProgress: a.noProgress, Bound: d.Submission.Bound}
+	return a
 }
 
-// status returns a gRPC status by which the caller decides: a refusal is an answer, after anything
-// else it asks another master.
-func (a *Server) status(err error) error {
-	if _, ok := status.FromError(err); ok {
-		return err
-	}
-	if errors.Is(err, access.ErrNotYours) || errors.Is(err, access.ErrPrivate) {
-		return status.Error(codes.PermissionDenied, err.Error())
-	}
-	switch fsm.RefusalCode(err) {
-	case fsm.CodeOK:
-	case fsm.CodeUnknownApp, fsm.CodeUnknownDriver, fsm.CodeUnknownExecutor, fsm.CodeUnknownWorker:
-		return status.Error(codes.NotFound, refusalText(err))
-	case fsm.CodeInvalid:
-		return status.Error(codes.InvalidArgument, refusalText(err))
-	default:
-		return status.Error(codes.FailedPrecondition, refusalText(err))
-	}
-	if errors.Is(err, context.Canceled) {
-		return status.Error(codes.Canceled, err.Error())
-	}
-	return a.deps.Status(err)
-}
-
-// refusalText returns the reason of a refusal without the command's name.
-func refusalText(err error) string {
-	var r *fsm.Refusal
-	if errors.As(err, &r) {
-		return r.Message
-	}
-	return err.Error()
-}
+// Cluster returns what the other gRPC services of the master share with this one.
+func (a *Server) Cluster() *requests.Cluster { return a.cluster }
 
 func now() int64 { return time.Now().UnixMilli() }
 
@@ -144,7 +100,7 @@ const statusTimeout = 1500 * time.Millisecond
 
 // KillApp implements clusterpb.AdminServer.
 func (a *Server) KillApp(ctx context.Context, r *clusterpb.KillAppRequest) (*clusterpb.KillAppReply, error) {
-	s, err := a.read(ctx, false)
+	s, err := a.cluster.Read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -158,7 +114,7 @@ func (a *Server) KillApp(ctx context.Context, r *clusterpb.KillAppRequest) (*clu
 		return nil, status.Errorf(codes.FailedPrecondition, "application %s has already ended: %s", app.ID, app.State)
 	}
 	if err := access.CheckEnd(ctx, access.OwnersOfApp(s, app)...); err != nil {
-		return nil, a.status(err)
+		return nil, a.cluster.Status(err)
 	}
 	replay.Expect(ctx, &clusterpb.KillAppReply{})
 	err = a.deps.Propose(ctx, &fsm.FinishApplication{
@@ -166,7 +122,7 @@ func (a *Server) KillApp(ctx context.Context, r *clusterpb.KillAppRequest) (*clu
 		Retained: a.deps.Settings.RetainedApplications,
 	}, nil)
 	if err != nil {
-		return nil, a.status(err)
+		return nil, a.cluster.Status(err)
 	}
 	a.deps.Log.Info("application killed by operator", "app", app.ID)
 	return &clusterpb.KillAppReply{}, nil

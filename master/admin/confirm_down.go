@@ -16,7 +16,7 @@ import (
 func (a *Server) ConfirmWorkerDown(ctx context.Context, r *clusterpb.ConfirmWorkerDownRequest) (
 	*clusterpb.ConfirmWorkerDownReply, error,
 ) {
-	s, err := a.read(ctx, false)
+	s, err := a.cluster.Read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func (a *Server) ConfirmWorkerDown(ctx context.Context, r *clusterpb.ConfirmWork
 		return nil, status.Errorf(codes.FailedPrecondition,
 			"worker %s is not down: it is neither suspect nor DEAD; to empty it, use clusterctl worker drain", id)
 	case err != nil:
-		return nil, a.status(err)
+		return nil, a.cluster.Status(err)
 	}
 	a.deps.Log.Info("worker confirmed as down by operator", "worker", id)
 	return &clusterpb.ConfirmWorkerDownReply{}, nil

@@ -7,6 +7,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config/secretref"
 	"github.com/firesteel/firesteel/internal/job/dependents"
+	"github.com/firesteel/firesteel/master/requests"
 	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"
@@ -22,9 +23,9 @@ func (a *Server) ListDependents(ctx context.Context, r *clusterpb.ListDependents
 			dependents.Kinds)
 	}
 	if record.Kind == dependents.Secret {
-		record = dependents.SecretRecord(callerName(ctx), record.Name)
+		record = dependents.SecretRecord(requests.CallerName(ctx), record.Name)
 	}
-	s, err := a.read(ctx, false)
+	s, err := a.cluster.Read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +33,7 @@ func (a *Server) ListDependents(ctx context.Context, r *clusterpb.ListDependents
 		return nil, status.Error(codes.PermissionDenied,
 			"permission denied: the record is neither yours nor your group's")
 	}
-	return a.views(ctx, s).Dependents(record), nil
+	return a.cluster.ViewsOf(ctx, s).Dependents(record), nil
 }
 
 func belongsToCaller(ctx context.Context, s *fsm.State, r dependents.Record) bool {
@@ -43,7 +44,7 @@ func belongsToCaller(ctx context.Context, s *fsm.State, r dependents.Record) boo
 		return group == "" || memberOf(group)
 	case dependents.Token:
 		token, found := s.Token(r.Name)
-		return found && token.User == callerName(ctx)
+		return found && token.User == requests.CallerName(ctx)
 	}
-	return r.Kind == dependents.User && r.Name == callerName(ctx)
+	return r.Kind == dependents.User && r.Name == requests.CallerName(ctx)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/master/requests"
 	"github.com/firesteel/firesteel/master/workers/workername"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
@@ -16,7 +17,7 @@ import (
 // DrainWorkers implements clusterpb.AdminServer.
 func (a *Server) DrainWorkers(ctx context.Context, r *clusterpb.DrainWorkersRequest) (*clusterpb.DrainWorkersReply,
 	error) {
-	s, err := a.read(ctx, false)
+	s, err := a.cluster.Read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +33,7 @@ func (a *Server) DrainWorkers(ctx context.Context, r *clusterpb.DrainWorkersRequ
 		ids = append(ids, w.ID)
 	}
 	if err := a.deps.Propose(ctx, &fsm.DecommissionWorkers{IDs: ids, At: now()}, nil); err != nil {
-		return nil, a.status(err)
+		return nil, a.cluster.Status(err)
 	}
 	a.deps.Log.Info("workers drained by operator", "workers", ids)
 	out := &clusterpb.DrainWorkersReply{}
@@ -63,7 +64,7 @@ func (a *Server) DrainWorkers(ctx context.Context, r *clusterpb.DrainWorkersRequ
 // EvictWorkers implements clusterpb.AdminServer.
 func (a *Server) EvictWorkers(ctx context.Context, r *clusterpb.EvictWorkersRequest) (*clusterpb.EvictWorkersReply,
 	error) {
-	s, err := a.read(ctx, false)
+	s, err := a.cluster.Read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +77,7 @@ func (a *Server) EvictWorkers(ctx context.Context, r *clusterpb.EvictWorkersRequ
 	}
 	var done fsm.WorkersEvicted
 	if err := a.deps.Propose(ctx, &fsm.EvictWorkers{IDs: r.GetIds(), At: now()}, &done); err != nil {
-		return nil, a.status(err)
+		return nil, a.cluster.Status(err)
 	}
 	a.deps.Log.Info("workers evicted by operator", "workers", r.GetIds(), "executors", done.Executors,
 		"drivers", done.Drivers)
@@ -85,7 +86,7 @@ func (a *Server) EvictWorkers(ctx context.Context, r *clusterpb.EvictWorkersRequ
 
 // FindWorker returns the worker with an ID or a hostname. The error is a gRPC status.
 func (a *Server) FindWorker(ctx context.Context, name string) (*fsm.Worker, error) {
-	s, err := a.read(ctx, false)
+	s, err := a.cluster.Read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -107,9 +108,9 @@ func (a *Server) UndrainWorker(ctx context.Context, r *clusterpb.UndrainWorkerRe
 	err = a.deps.Propose(ctx, &fsm.RecommissionWorker{ID: w.ID, At: now()}, nil)
 	switch {
 	case fsm.RefusalCode(err) == fsm.CodeInvalid:
-		return nil, status.Error(codes.FailedPrecondition, refusalText(err))
+		return nil, status.Error(codes.FailedPrecondition, requests.RefusalText(err))
 	case err != nil:
-		return nil, a.status(err)
+		return nil, a.cluster.Status(err)
 	}
 	a.deps.Log.Info("worker undrained by operator", "worker", w.ID)
 	return &clusterpb.UndrainWorkerReply{}, nil

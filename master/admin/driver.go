@@ -40,7 +40,7 @@ func (a *Server) SubmitDriver(ctx context.Context, r *clusterpb.SubmitDriverRequ
 
 // KillDriver implements clusterpb.AdminServer.
 func (a *Server) KillDriver(ctx context.Context, r *clusterpb.KillDriverRequest) (*clusterpb.KillDriverReply, error) {
-	s, err := a.read(ctx, false)
+	s, err := a.cluster.Read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -54,13 +54,13 @@ func (a *Server) KillDriver(ctx context.Context, r *clusterpb.KillDriverRequest)
 		return nil, status.Errorf(codes.FailedPrecondition, "driver %s has already ended: %s", d.ID, d.State)
 	}
 	if err := access.CheckEnd(ctx, access.OwnersOfDriver(d)...); err != nil {
-		return nil, a.status(err)
+		return nil, a.cluster.Status(err)
 	}
 	replay.Expect(ctx, &clusterpb.KillDriverReply{WasWaiting: d.Waiting()})
 	var done fsm.DriverKillResult
 	if err := a.deps.Propose(ctx, &fsm.KillDriver{ID: d.ID, At: now(), Retained: a.deps.Settings.RetainedDrivers},
 		&done); err != nil {
-		return nil, a.status(err)
+		return nil, a.cluster.Status(err)
 	}
 	a.deps.Log.Info("driver killed by operator", "driver", d.ID)
 	return &clusterpb.KillDriverReply{WasWaiting: done.WasWaiting}, nil
@@ -93,7 +93,7 @@ func (a *Server) WatchDriver(r *clusterpb.WatchDriverRequest, stream clusterpb.A
 			}
 			confirmed = time.Now()
 		}
-		views := a.views(ctx, a.deps.State())
+		views := a.cluster.ViewsOf(ctx, a.deps.State())
 		d, ok := views.FindDriver(r.GetId())
 		if !ok {
 			return driverNotFound(r.GetId())
@@ -145,7 +145,7 @@ func (r *recentWaits) reason(now *view.Reader, d *fsm.Driver) string {
 func (a *Server) confirm(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, watchConfirmTimeout)
 	defer cancel()
-	_, err := a.read(ctx, false)
+	_, err := a.cluster.Read(ctx, false)
 	return err
 }
 

@@ -31,7 +31,8 @@ func TestReasonsOfWaitingDrivers(t *testing.T) {
 		b.Do(&fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "driver-"}, Driver: d.driver}, &done)
 		want[done.DriverID] = d.reason
 	}
-	a := New(Deps{State: b.State, ReadBarrier: func(context.Context) error { return nil }})
+	a := New(Deps{Replica: &fsmtest.Replica{OnState: b.State,
+		OnReadBarrier: func(context.Context) error { return nil }}})
 	list, err := a.ListDrivers(t.Context(), &clusterpb.ListDriversRequest{})
 	if err != nil || len(list.GetDrivers()) != len(want) {
 		t.Fatalf("%v, %v", list, err)

@@ -21,7 +21,7 @@ var _ web.Operator = forms{}
 // Forms returns the forms of the web UI as this master's settings have them.
 func (a *Server) Forms() web.Actions {
 	return web.Actions{
-		Operator: forms{a}, Queues: queueForms{Queues{Server: a}}, KillEnabled: a.deps.Settings.UI.KillEnabled,
+		Operator: forms{a}, KillEnabled: a.deps.Settings.UI.KillEnabled,
 		Decommission: a.deps.Settings.DecommissionEnabled,
 		Allow:        a.deps.Settings.DecommissionAllowMode,
 	}
@@ -43,7 +43,7 @@ func (f forms) DecommissionHosts(ctx context.Context, hosts []string) (int, erro
 func (f forms) KillApp(ctx context.Context, id string) error {
 	ctx, cancel := f.deps.Submission.Bound(ctx)
 	defer cancel()
-	s, err := f.read(ctx, false)
+	s, err := f.cluster.Read(ctx, false)
 	if err != nil {
 		return err
 	}
@@ -90,27 +90,6 @@ func (f forms) TransferLeadership(ctx context.Context, id string) error {
 	ctx, cancel := f.deps.Submission.Bound(ctx)
 	defer cancel()
 	return f.deps.TransferLeadership(ctx, id)
-}
-
-// queueForms limits the time of the calls of the Queues service, since a form has no deadline.
-type queueForms struct{ queues Queues }
-
-func (f queueForms) HoldApp(ctx context.Context, r *clusterpb.HoldAppRequest) (*clusterpb.AppQueueReply, error) {
-	ctx, cancel := f.queues.deps.Submission.Bound(ctx)
-	defer cancel()
-	return replay.Do(ctx, f.queues.HoldApp, r)
-}
-
-func (f queueForms) ResumeApp(ctx context.Context, r *clusterpb.ResumeAppRequest) (*clusterpb.AppQueueReply, error) {
-	ctx, cancel := f.queues.deps.Submission.Bound(ctx)
-	defer cancel()
-	return replay.Do(ctx, f.queues.ResumeApp, r)
-}
-
-func (f queueForms) MoveApp(ctx context.Context, r *clusterpb.MoveAppRequest) (*clusterpb.AppQueueReply, error) {
-	ctx, cancel := f.queues.deps.Submission.Bound(ctx)
-	defer cancel()
-	return replay.Do(ctx, f.queues.MoveApp, r)
 }
 
 // done ignores refusals, as the forms of Spark's pages do: what should be killed has ended.

@@ -18,7 +18,7 @@ func (a *Server) ListEvents(ctx context.Context, r *clusterpb.ListEventsRequest)
 	if err != nil {
 		return nil, err
 	}
-	s, err := a.read(ctx, r.GetStale())
+	s, err := a.cluster.Read(ctx, r.GetStale())
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func (a *Server) WatchEvents(r *clusterpb.ListEventsRequest, stream clusterpb.Ad
 	ctx := stream.Context()
 	var warnings []string // for the first reply
 	if len(f.Objects) > 0 {
-		s, err := a.read(ctx, r.GetStale())
+		s, err := a.cluster.Read(ctx, r.GetStale())
 		if err != nil {
 			return err
 		}
@@ -107,7 +107,7 @@ func eventsReply(ctx context.Context, s *fsm.State, f history.EventFilter, limit
 
 // ListAudit implements clusterpb.AdminServer.
 func (a *Server) ListAudit(ctx context.Context, r *clusterpb.ListAuditRequest) (*clusterpb.ListAuditReply, error) {
-	s, err := a.read(ctx, r.GetStale())
+	s, err := a.cluster.Read(ctx, r.GetStale())
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +131,7 @@ func (a *Server) ListAudit(ctx context.Context, r *clusterpb.ListAuditRequest) (
 // ListFailovers implements clusterpb.AdminServer.
 func (a *Server) ListFailovers(ctx context.Context,
 	r *clusterpb.ListFailoversRequest) (*clusterpb.ListFailoversReply, error) {
-	s, err := a.read(ctx, r.GetStale())
+	s, err := a.cluster.Read(ctx, r.GetStale())
 	if err != nil {
 		return nil, err
 	}

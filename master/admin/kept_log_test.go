@@ -32,7 +32,7 @@ func TestKeptLog(t *testing.T) {
 		"app-old/7":   {Text: []byte("old"), KeptMs: 6, WorkerId: "w9"},
 	}
 	a := New(Deps{
-		ReadBarrier: func(context.Context) error { return nil }, State: m.State,
+		Replica: &fsmtest.Replica{OnReadBarrier: func(context.Context) error { return nil }, OnState: m.State},
 		KeptLog: func(_ context.Context, n *clusterpb.LogName) (*clusterpb.ReadKeptLogReply, error) {
 			if k := kept[n.GetAppId()+"/"+strconv.Itoa(int(n.GetExecutorId()))]; k != nil &&
 				n.GetLogType() == "stderr" {

@@ -44,7 +44,7 @@ type logSource struct {
 // what is redacted there is redacted here. Spark's own workers have the same page. If the worker
 // does not have the log any more, it returns the end that masters keep of it.
 func (a *Server) ReadLog(ctx context.Context, r *clusterpb.ReadLogRequest) (*clusterpb.ReadLogReply, error) {
-	if _, err := a.read(ctx, false); err != nil {
+	if _, err := a.cluster.Read(ctx, false); err != nil {
 		return nil, err
 	}
 	return a.ReadLogHere(ctx, r)

@@ -65,7 +65,7 @@ func (a *Server) RestoreSnapshot(stream restoreStream) error {
 	if err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
-	s, err := a.read(stream.Context(), false)
+	s, err := a.cluster.Read(stream.Context(), false)
 	if err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func (a *Server) restoreFile(ctx context.Context, f *snapfile.File, opts *cluste
 		"saved", time.UnixMilli(f.SavedMS), "keep", opts.GetKeep())
 	done, index, err := a.Restore(ctx, f.State, opts)
 	if err != nil {
-		return nil, a.status(err)
+		return nil, a.cluster.Status(err)
 	}
 	a.deps.Log.Warn("snapshot restored", "index", index, "result", fmt.Sprintf("%+v", done.StateRestored))
 	return &clusterpb.RestoreSnapshotReply{
@@ -163,7 +163,7 @@ type Restored struct {
 // leader has dropped what was staged.
 func (a *Server) Restore(ctx context.Context, s *fsm.State, opts *clusterpb.RestoreOptions) (done Restored,
 	index uint64, err error) {
-	own, err := a.read(ctx, false)
+	own, err := a.cluster.Read(ctx, false)
 	if err != nil {
 		return done, 0, err
 	}
@@ -209,7 +209,7 @@ func (a *Server) Restore(ctx context.Context, s *fsm.State, opts *clusterpb.Rest
 func (a *Server) unstage(ctx context.Context, id string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), unstageTimeout)
 	defer cancel()
-	s, err := a.read(ctx, false)
+	s, err := a.cluster.Read(ctx, false)
 	if err == nil && s.StagedRestore() == id {
 		err = a.deps.Propose(ctx, &fsm.StageRestore{}, nil)
 	}

@@ -16,13 +16,13 @@ func TestFailedRestoreIsUnstaged(t *testing.T) {
 	ctx, leave := context.WithCancel(t.Context())
 	staged := ""
 	a := New(Deps{
-		Log: fsmtest.Logger(), State: m.State, ReadBarrier: context.Context.Err,
-		Propose: func(ctx context.Context, c fsm.Command, result any) error {
-			if ctx.Err() != nil {
-				return ctx.Err()
-			}
-			return m.Try(c, result)
-		},
+		Log: fsmtest.Logger(), Replica: &fsmtest.Replica{OnState: m.State, OnReadBarrier: context.Context.Err,
+			OnPropose: func(ctx context.Context, c fsm.Command, result any) error {
+				if ctx.Err() != nil {
+					return ctx.Err()
+				}
+				return m.Try(c, result)
+			}},
 		ProposeOnce: func(ctx context.Context, _ string, _ fsm.Command, _ any) (uint64, error) {
 			staged = m.State().StagedRestore()
 			leave()

@@ -27,7 +27,7 @@ func (a *Server) Status(ctx context.Context, r *clusterpb.ClusterStatusRequest) 
 			s = known
 		}
 	}
-	out := a.views(ctx, s).Status()
+	out := a.cluster.ViewsOf(ctx, s).Status()
 	out.Stale, out.StaleReason, out.AnsweredBy = stale, staleReason, a.deps.MasterID
 	a.addMasters(out)
 	out.Problem = withUnsupportedSpark(withRevert(out.Problem, s, time.Now()), s, time.Now())

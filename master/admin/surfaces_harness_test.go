@@ -72,15 +72,15 @@ func newSurfaces(t *testing.T, clusterctl string, maxDrivers int) *surfaces {
 			return nil, errors.New("the worker has no process")
 		}})
 	t.Cleanup(drivers.Wait)
-	server := admin.New(admin.Deps{Log: fsmtest.Logger(), MasterID: "m1", Scheduling: s.settings, State: s.State,
-		ReadBarrier: s.ReadBarrier, Cluster: s.Cluster, Drivers: drivers,
+	server := admin.New(admin.Deps{Log: fsmtest.Logger(), MasterID: "m1", Scheduling: s.settings,
+		Replica: &fsmtest.Replica{OnState: s.State, OnReadBarrier: s.ReadBarrier}, Cluster: s.Cluster, Drivers: drivers,
 		NewestState:    func(context.Context) (*fsm.State, error) { return s.State(), nil },
 		Outsiders:      func() []*clusterpb.Outsider { return nil },
 		RefusedWorkers: func() []*clusterpb.RefusedWorkers { return nil }})
 	s.serveGRPC(server)
 
 	other := web.Handler(s, web.Actions{})
-	other.Handle("/v1/", httpapi.New(httpapi.Deps{Admin: server, Views: server.Views, Status: other}))
+	other.Handle("/v1/", httpapi.New(httpapi.Deps{Admin: server, Views: server.Cluster().Views, Status: other}))
 	other.Handle("/logPage/", http.NotFoundHandler()) // pages link to logs only if these paths are served
 	other.Handle("/proxy/", http.NotFoundHandler())
 	pages := ui.New(ui.Config{MasterID: "m1", Master: s, Other: other,

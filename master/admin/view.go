@@ -2,7 +2,6 @@ package admin
 
 import (
 	"context"
-	"time"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/view"
@@ -10,12 +9,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
-
-// views returns the views of a state for the caller of a request.
-func (a *Server) views(ctx context.Context, s *fsm.State) *view.Reader {
-	return view.NewReader(s, a.deps.Scheduling, time.Now()).For(ctx).WithLeaderFault(a.noProgress).
-		WithMaster(&a.deps.Settings)
-}
 
 // noProgress returns why the leader fails its progress check, or "".
 func (a *Server) noProgress() string {
@@ -25,41 +18,32 @@ func (a *Server) noProgress() string {
 	return a.deps.Cluster().NoProgress
 }
 
-// Views returns a reader of what the caller may see. The error is a gRPC status.
-func (a *Server) Views(ctx context.Context, stale bool) (*view.Reader, error) {
-	s, err := a.read(ctx, stale)
-	if err != nil {
-		return nil, err
-	}
-	return a.views(ctx, s), nil
-}
-
 // ListWorkers implements clusterpb.AdminServer.
 func (a *Server) ListWorkers(ctx context.Context, r *clusterpb.ListWorkersRequest) (*clusterpb.ListWorkersReply,
 	error) {
-	s, err := a.read(ctx, r.GetStale())
+	s, err := a.cluster.Read(ctx, r.GetStale())
 	if err != nil {
 		return nil, err
 	}
-	return a.views(ctx, s).ListWorkers(), nil
+	return a.cluster.ViewsOf(ctx, s).ListWorkers(), nil
 }
 
 // ListApps implements clusterpb.AdminServer.
 func (a *Server) ListApps(ctx context.Context, r *clusterpb.ListAppsRequest) (*clusterpb.ListAppsReply, error) {
-	s, err := a.read(ctx, r.GetStale())
+	s, err := a.cluster.Read(ctx, r.GetStale())
 	if err != nil {
 		return nil, err
 	}
-	return a.views(ctx, s).ListApps(), nil
+	return a.cluster.ViewsOf(ctx, s).ListApps(), nil
 }
 
 // ShowApp implements clusterpb.AdminServer.
 func (a *Server) ShowApp(ctx context.Context, r *clusterpb.ShowAppRequest) (*clusterpb.ShowAppReply, error) {
-	s, err := a.read(ctx, r.GetStale())
+	s, err := a.cluster.Read(ctx, r.GetStale())
 	if err != nil {
 		return nil, err
 	}
-	if reply, ok := a.views(ctx, s).ShowApp(r.GetId()); ok {
+	if reply, ok := a.cluster.ViewsOf(ctx, s).ShowApp(r.GetId()); ok {
 		if _, active := s.App(r.GetId()); active {
 			reply.DiskBytes = a.diskBytes(ctx, r.GetId())
 		}
@@ -79,20 +63,20 @@ func (a *Server) diskBytes(ctx context.Context, id string) int64 {
 // ListDrivers implements clusterpb.AdminServer.
 func (a *Server) ListDrivers(ctx context.Context, r *clusterpb.ListDriversRequest) (*clusterpb.ListDriversReply,
 	error) {
-	s, err := a.read(ctx, r.GetStale())
+	s, err := a.cluster.Read(ctx, r.GetStale())
 	if err != nil {
 		return nil, err
 	}
-	return a.views(ctx, s).ListDrivers(), nil
+	return a.cluster.ViewsOf(ctx, s).ListDrivers(), nil
 }
 
 // ShowDriver implements clusterpb.AdminServer.
 func (a *Server) ShowDriver(ctx context.Context, r *clusterpb.ShowDriverRequest) (*clusterpb.ShowDriverReply, error) {
-	s, err := a.read(ctx, r.GetStale())
+	s, err := a.cluster.Read(ctx, r.GetStale())
 	if err != nil {
 		return nil, err
 	}
-	if reply, ok := a.views(ctx, s).ShowDriver(r.GetId()); ok {
+	if reply, ok := a.cluster.ViewsOf(ctx, s).ShowDriver(r.GetId()); ok {
 		if d, active := s.Driver(r.GetId()); active && d.State == fsm.DriverRunning {
 			reply.DiskBytes = a.diskBytes(ctx, d.RunID)
 		}
@@ -103,11 +87,11 @@ func (a *Server) ShowDriver(ctx context.Context, r *clusterpb.ShowDriverRequest)
 
 // Explain implements clusterpb.AdminServer.
 func (a *Server) Explain(ctx context.Context, r *clusterpb.ExplainRequest) (*clusterpb.ExplainReply, error) {
-	s, err := a.read(ctx, r.GetStale())
+	s, err := a.cluster.Read(ctx, r.GetStale())
 	if err != nil {
 		return nil, err
 	}
-	if x, ok := a.views(ctx, s).Explain(ctx, r.GetId(), a.deps.Drivers.Reach); ok {
+	if x, ok := a.cluster.ViewsOf(ctx, s).Explain(ctx, r.GetId(), a.deps.Drivers.Reach); ok {
 		return view.ExplainView(x), nil
 	}
 	return nil, status.Errorf(codes.NotFound, "active application or driver %s not found", r.GetId())

@@ -30,9 +30,8 @@ type Notifier struct {
 
 // Deps is what a Notifier needs of its master.
 type Deps struct {
-	Log     *slog.Logger
-	State   func() *fsm.State
-	Propose func(ctx context.Context, c fsm.Command, result any) error // as the leader; fails when the term has ended
+	fsm.Replica
+	Log *slog.Logger
 	// applications that have ended and are remembered
 	Retained int
 	// WorkerTimeout is spark.worker.timeout. A silent driver is waited for at least as long.

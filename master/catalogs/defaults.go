@@ -31,10 +31,7 @@ import (
 
 // Selector checks the team catalog of a submission, and decides the defaults of users.
 type Selector struct {
-	State func() *fsm.State
-	// ReadBarrier returns when State has all that was committed before the call.
-	ReadBarrier func(context.Context) error
-	Propose     func(ctx context.Context, c fsm.Command, result any) error
+	fsm.Replica
 	// ListStorage has a worker list a directory with the account of the context's user.
 	ListStorage func(context.Context, *clusterpb.StorageRequest) (*clusterpb.StorageReply, error)
 }

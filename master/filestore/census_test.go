@@ -144,7 +144,7 @@ func TestRestoredFilesSurviveACleanup(t *testing.T) {
 			withoutWork, old := fsmtest.New(t), time.Now().Add(-48*time.Hour)
 			withoutWork.Do(&fsm.SetCluster{ID: "c", Format: fsm.NewestFormat()}, nil)
 			for _, s := range c.servers {
-				s.deps.State = withoutWork.State
+				fsmtest.Override(&s.deps.Replica).OnState = withoutWork.State
 				for folder, r := range s.files.records {
 					r.UsedMS = old.UnixMilli()
 					s.files.records[folder] = r
@@ -163,7 +163,7 @@ func TestRestoredFilesSurviveACleanup(t *testing.T) {
 			}
 			for _, s := range c.servers[:2] {
 				if cleanup == "during" {
-					s.deps.ReadBarrier = func(context.Context) error { restore(); return nil }
+					fsmtest.Override(&s.deps.Replica).OnReadBarrier = func(context.Context) error { restore(); return nil }
 				}
 				s.sweepFiles(t.Context(), time.Now())
 				s.maintain(t.Context(), time.Now())

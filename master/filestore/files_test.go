@@ -63,7 +63,10 @@ func newTrio(t *testing.T, limits config.Files) *trio {
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	for i, id := range ids {
 		deps := alone(t)
-		deps.MasterID, deps.Limits, deps.State, deps.Dir = id, limits, c.State, filepath.Join(dir, id)
+		deps.MasterID = id
+		deps.Limits = limits
+		deps.Dir = filepath.Join(dir, id)
+		fsmtest.Override(&deps.Replica).OnState = c.State
 		deps.Servers = func() []raftnode.Server { return slices.Clone(voters) }
 		deps.OtherMasters = func() []string { return slices.Delete(slices.Clone(ids), i, i+1) }
 		deps.Conn = func(id string) (*grpc.ClientConn, error) {
@@ -294,9 +297,9 @@ func TestUploadsExpireUnlessADriverNeedsThem(t *testing.T) {
 	c.expectSizes(1, 25*time.Hour, 1)
 	c.Do(&fsm.KillDriver{ID: driver, Retained: 10}, nil)
 	s := c.servers[1]
-	s.deps.ReadBarrier = func(context.Context) error { return errors.New("no leader") }
+	fsmtest.Override(&s.deps.Replica).OnReadBarrier = func(context.Context) error { return errors.New("no leader") }
 	c.expectSizes(1, 25*time.Hour, 1) // its state may lack a new driver
-	s.deps.ReadBarrier = c.servers[0].deps.ReadBarrier
+	fsmtest.Override(&s.deps.Replica).OnReadBarrier = c.servers[0].deps.ReadBarrier
 	c.expectSizes(1, 25*time.Hour)
 }
 

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
@@ -23,8 +24,9 @@ import (
 // alone returns the Deps of a master without others, whose state has no drivers.
 func alone(t *testing.T) Deps {
 	return Deps{
-		Log: slog.Default(), Dir: filepath.Join(t.TempDir(), "jobs"), State: fsm.New(fsm.Config{}).State,
-		ReadBarrier: func(context.Context) error { return nil }, OtherMasters: func() []string { return nil },
+		Log: slog.Default(), Dir: filepath.Join(t.TempDir(), "jobs"),
+		Replica: &fsmtest.Replica{OnState: fsm.New(fsm.Config{}).State,
+			OnReadBarrier: func(context.Context) error { return nil }}, OtherMasters: func() []string { return nil },
 		Servers: func() []raftnode.Server { return []raftnode.Server{{Voter: true}} },
 		Conn:    func(string) (*grpc.ClientConn, error) { return nil, errors.New("down") },
 	}
@@ -73,7 +75,7 @@ func TestNothingExpiresByAnUnconfirmedClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var confirmed atomic.Bool
 		deps := alone(t)
-		deps.Subscribe = fsm.New(fsm.Config{}).Subscribe
+		fsmtest.Override(&deps.Replica).OnSubscribe = fsm.New(fsm.Config{}).Subscribe
 		deps.ConfirmClock = func(context.Context) bool { return confirmed.Load() }
 		s, old := New(deps), time.Now().Add(-2*uploadRetention)
 		if err := errors.Join(s.replicate(t.Context(), &clusterpb.ChunkCopy{Folder: "old"}),

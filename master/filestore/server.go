@@ -27,6 +27,7 @@ import (
 
 // Deps is what a Server needs of its master.
 type Deps struct {
+	fsm.Replica
 	MasterID string
 	Secrets  access.Secrets
 	Auth     auth.Settings // of Spark's RPC
@@ -35,10 +36,6 @@ type Deps struct {
 	MinFree  int64  // bytes of the disk that are left to Raft at least
 	Limits   config.Files
 
-	State        func() *fsm.State
-	Subscribe    func() (*fsm.State, *fsm.Subscription)
-	ReadBarrier  func(ctx context.Context) error // returns when State has all that was committed before the call
-	Propose      func(ctx context.Context, c fsm.Command, result any) error
 	NextDriverID func() (fsm.IDPattern, error)
 	WaitsFor     func(d *fsm.Driver) string // why a driver has no worker
 

@@ -101,7 +101,7 @@ func TestLogsOfEarlierRuns(t *testing.T) {
 		t.Fatalf("the runs are %v", want)
 	}
 	mux := http.NewServeMux()
-	New(Deps{State: m.State, Read: admin.New(admin.Deps{State: m.State}).ReadLogHere,
+	New(Deps{State: m.State, Read: admin.New(admin.Deps{Replica: &fsmtest.Replica{OnState: m.State}}).ReadLogHere,
 		Write: func(w http.ResponseWriter, _ *http.Request, status int, _ string, f layout.Frame) {
 			layout.Write(w, status, f)
 		}}).Add(mux)

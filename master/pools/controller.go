@@ -22,11 +22,9 @@ const pauseFactor, maxPause = 10, 5 * time.Second
 
 // Deps is what a Controller needs of the leader.
 type Deps struct {
+	fsm.Replica
 	Log        *slog.Logger
 	Scheduling scheduler.Settings
-	State      func() *fsm.State
-	// Propose commits a command as the leader of this term.
-	Propose func(ctx context.Context, c fsm.Command, result any) error
 	// ConfirmLead returns nil if a quorum confirms this leader.
 	ConfirmLead func(ctx context.Context) error
 	Provider    Provider

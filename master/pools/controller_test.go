@@ -88,9 +88,10 @@ func withRigInFormat(t *testing.T, format, least int, test func(*rig)) {
 		r.Do(&fsm.ConfigurePools{Pools: []fsm.PoolSpec{{Name: "burst", Min: least, Max: 2, IdleAfterMS: 120_000,
 			DataAfterMS: 1_800_000, StartTimeoutMS: 60_000,
 			Worker: fsm.PoolWorker{Cores: 2, MemoryMB: 1024, Releases: []string{fsmtest.Release}}}}}, nil)
-		r.controller = New(Deps{Log: fsmtest.Logger(), Scheduling: scheduler.DefaultSettings(), State: r.State,
+		r.controller = New(Deps{Log: fsmtest.Logger(), Scheduling: scheduler.DefaultSettings(),
+			Replica: &fsmtest.Replica{OnState: r.State,
+				OnPropose: func(_ context.Context, c fsm.Command, result any) error { return r.Try(c, result) }},
 			Provider:    r,
-			Propose:     func(_ context.Context, c fsm.Command, result any) error { return r.Try(c, result) },
 			ConfirmLead: func(context.Context) error { return nil },
 			NewToken: func(string) (string, *fsm.Token, error) {
 				text, record, err := token.New(token.Spec{Role: fsm.RoleWorker, Fingerprint: strings.Repeat("ab", 32),

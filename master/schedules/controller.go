@@ -24,6 +24,7 @@ import (
 
 // Deps is what a Controller needs.
 type Deps struct {
+	fsm.Replica
 	Log *slog.Logger
 	// Now returns the time of the majority of the masters.
 	Now func() time.Time
@@ -32,9 +33,6 @@ type Deps struct {
 	// Informed reports whether the leader has heard its workers and the other clocks, or has given up. Until
 	// then, what was due before the term waits. It may be nil.
 	Informed func() bool
-	State    func() *fsm.State
-	// Propose has a command committed, within the limits of submissions.
-	Propose func(ctx context.Context, c fsm.Command, result any) error
 	// Prepare returns the command of a submission by the caller of ctx, which has these uploads. An error other
 	// than driverspec.ErrUnavailable is a rejection.
 	Prepare func(ctx context.Context, r *driverspec.Request, uploads *fsm.Uploads) (*fsm.SubmitDriver, error)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/scheduler"
@@ -65,13 +66,13 @@ func (w *world) do(c fsm.Command) {
 // elect replaces the controller, as a failover does.
 func (w *world) elect() {
 	deps := Deps{Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return w.now },
-		State: w.machine.State,
-		Propose: func(ctx context.Context, c fsm.Command, result any) error {
-			if w.intercept == nil {
-				return w.apply(ctx, c, result)
-			}
-			return w.intercept(c, func() error { return w.apply(ctx, c, result) })
-		},
+		Replica: &fsmtest.Replica{OnState: w.machine.State,
+			OnPropose: func(ctx context.Context, c fsm.Command, result any) error {
+				if w.intercept == nil {
+					return w.apply(ctx, c, result)
+				}
+				return w.intercept(c, func() error { return w.apply(ctx, c, result) })
+			}},
 		Prepare: func(_ context.Context, r *driverspec.Request, _ *fsm.Uploads) (*fsm.SubmitDriver, error) {
 			return &fsm.SubmitDriver{ID: fsm.IDPattern{Prefix: "d"},
 				Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Release: "b", AppName: r.Args[0]}}, w.reject

@@ -25,9 +25,8 @@ import (
 
 // NotifierDeps is what a Notifier needs.
 type NotifierDeps struct {
-	Log     *slog.Logger
-	State   func() *fsm.State
-	Propose func(ctx context.Context, c fsm.Command, result any) error
+	fsm.Replica
+	Log *slog.Logger
 	// WebURL returns the URL of the web UI, for links.
 	WebURL func() string
 	// Transport sends the requests; nil means http.DefaultTransport.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/internal/view"
 )
 
@@ -48,15 +49,15 @@ func TestNoticeIsRetriedUntilItIsAccepted(t *testing.T) {
 		// The first leader fails after the delivery, before it can record that.
 		for term := range 2 {
 			ctx, end := context.WithTimeout(t.Context(), time.Hour)
-			NewNotifier(NotifierDeps{Log: slog.New(slog.DiscardHandler), State: w.machine.State, Transport: transport,
-				WebURL: func() string { return "https://m1:8080" },
-				Propose: func(ctx context.Context, c fsm.Command, result any) error {
+			NewNotifier(NotifierDeps{Log: slog.New(slog.DiscardHandler), Replica: &fsmtest.Replica{OnState: w.machine.State,
+				OnPropose: func(ctx context.Context, c fsm.Command, result any) error {
 					if term == 0 && c.(*fsm.NoteDelivery).Error == "" {
 						end()
 						return ctx.Err()
 					}
 					return w.apply(ctx, c, result)
-				}}).Run(ctx)
+				}}, Transport: transport,
+				WebURL: func() string { return "https://m1:8080" }}).Run(ctx)
 			end()
 		}
 
@@ -81,7 +82,7 @@ func TestRejectedNoticeBlocksNoLaterOne(t *testing.T) {
 		w.do(&fsm.TestWebhook{Name: "chat", At: 2})
 		ctx, end := context.WithTimeout(t.Context(), time.Minute)
 		defer end()
-		NewNotifier(NotifierDeps{Log: slog.New(slog.DiscardHandler), State: w.machine.State, Propose: w.apply,
+		NewNotifier(NotifierDeps{Log: slog.New(slog.DiscardHandler), Replica: &fsmtest.Replica{OnState: w.machine.State, OnPropose: w.apply},
 			WebURL: func() string { return "" },
 			Transport: roundTrip(func(r *http.Request) (*http.Response, error) {
 				var m view.Message
@@ -108,7 +109,7 @@ func TestRejectedNoticesAreDropped(t *testing.T) {
 		ctx, end := context.WithTimeout(t.Context(), time.Hour)
 		defer end()
 		began, posts, delivered := time.Now(), 0, time.Duration(-1)
-		NewNotifier(NotifierDeps{Log: slog.New(slog.DiscardHandler), State: w.machine.State, Propose: w.apply,
+		NewNotifier(NotifierDeps{Log: slog.New(slog.DiscardHandler), Replica: &fsmtest.Replica{OnState: w.machine.State, OnPropose: w.apply},
 			WebURL: func() string { return "" },
 			Transport: roundTrip(func(r *http.Request) (*http.Response, error) {
 				if posts++; posts == rejected+1 {

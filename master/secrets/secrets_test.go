@@ -36,9 +36,10 @@ func newStore(t *testing.T) store {
 		m.Do(&fsm.LoginUser{Name: name, Role: fsm.RoleSubmitter, Secret: fsm.UserSecret{Salt: make([]byte, 16)}}, nil)
 		m.Do(&fsm.UpdateUser{Name: name, AddGroups: groups}, nil)
 	}
-	s := store{T: t, machine: m, Server: &Server{Keys: keys, State: m.State,
-		ReadBarrier: func(context.Context) error { return nil }, Status: func(err error) error { return err },
-		Propose: func(_ context.Context, c fsm.Command, result any) error { return m.Try(c, result) }}}
+	s := store{T: t, machine: m, Server: &Server{Keys: keys, Replica: &fsmtest.Replica{OnState: m.State,
+		OnReadBarrier: func(context.Context) error { return nil },
+		OnPropose:     func(_ context.Context, c fsm.Command, result any) error { return m.Try(c, result) }},
+		Status: func(err error) error { return err }}}
 	scope.Must(t, s.set("ana", "", "of ana"))
 	scope.Must(t, s.set("bob", "", "of bob"))
 	scope.Must(t, s.set("bob", "data", "of data"))

@@ -22,13 +22,10 @@ import (
 
 // Server implements clusterpb.SecretsServer.
 type Server struct {
+	fsm.Replica
 	clusterpb.UnimplementedSecretsServer
 
-	Keys  *authority.Credentials // nil on a cluster without authentication
-	State func() *fsm.State
-	// ReadBarrier returns when State has all that was committed before the call.
-	ReadBarrier func(ctx context.Context) error
-	Propose     func(ctx context.Context, c fsm.Command, result any) error
+	Keys *authority.Credentials // nil on a cluster without authentication
 	// Status returns the gRPC status of an error of ReadBarrier or Propose.
 	Status func(error) error
 }

@@ -33,19 +33,15 @@ type trial struct {
 
 func (d Deps) newTrial(s *fsm.State) *trial {
 	d.Settings = d.Settings.AfterRestart(s.Settings().Values)
-	state, isCurrent := func() *fsm.State { return s }, func(context.Context) error { return nil }
-	selector := &catalogs.Selector{State: state, ReadBarrier: isCurrent}
-	t := &trial{Deps: d, state: s, limiter: admission.NewLimiter(&d.Settings, state, isCurrent)}
+	t := &trial{Deps: d, state: s}
+	t.limiter = admission.NewLimiter(&d.Settings, t)
+	selector := &catalogs.Selector{Replica: t}
 	t.submission = submission.New(submission.Deps{
 		Log: slog.New(slog.DiscardHandler), Settings: d.Settings, ServesConnect: d.ServesConnect,
-		State: state, ReadBarrier: isCurrent, Submitted: func(bool, error) {},
+		Replica: t, Submitted: func(bool, error) {},
 		MastersURL:   func() string { return "spark://master:7077" },
 		NextDriverID: func() (fsm.IDPattern, error) { return fsm.IDPattern{Prefix: "driver-"}, nil },
 		PinUploads:   func(context.Context, []string) (*fsm.Uploads, error) { return nil, nil },
-		Propose: func(_ context.Context, c fsm.Command, _ any) error {
-			t.proposed, _ = c.(*fsm.SubmitDriver)
-			return nil
-		},
 		SelectCatalog: func(ctx context.Context, user string, properties map[string]string) (string, error) {
 			if _, selects := properties[storage.CatalogProperty]; selects {
 				return selector.Select(ctx, user, properties)
@@ -55,6 +51,21 @@ func (d Deps) newTrial(s *fsm.State) *trial {
 		},
 	})
 	return t
+}
+
+// State implements fsm.Replica.
+func (t *trial) State() *fsm.State { return t.state }
+
+// Subscribe implements fsm.Replica. The state never changes, and no submission waits for that.
+func (t *trial) Subscribe() (*fsm.State, *fsm.Subscription) { return t.state, nil }
+
+// ReadBarrier implements fsm.Replica.
+func (t *trial) ReadBarrier(context.Context) error { return nil }
+
+// Propose implements fsm.Replica. It only records the command.
+func (t *trial) Propose(_ context.Context, c fsm.Command, _ any) error {
+	t.proposed, _ = c.(*fsm.SubmitDriver)
+	return nil
 }
 
 // outcome is what happens to work.

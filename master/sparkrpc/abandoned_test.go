@@ -40,7 +40,10 @@ func TestDriverIsQuestionedAfterAnUncommittedKill(t *testing.T) {
 	m.Report(a, 0, fsm.ExecutorRunning)
 
 	e := newEndpoint(t, m, true)
-	e.deps.Propose = func(context.Context, fsm.Command, any) error { return errors.New("disk full") }
+	fsmtest.Override(&e.deps.Replica).OnPropose = func(context.Context, fsm.Command,
+		any) error {
+		return errors.New("disk full")
+	}
 	_, addr := serve(t, "Master", e, 0)
 	p, err := driver.Dial(t.Context(), addr, rpcenv.Dialect{Table: table})
 	if err != nil {

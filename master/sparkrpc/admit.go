@@ -14,7 +14,7 @@ func (e *Endpoint) admit(ctx context.Context, a *fsm.App, executor messages.Comm
 	if err := e.admitDriverClaim(ctx, a); err != nil {
 		return err
 	}
-	gate := admission.Gate{State: e.deps.State, ReadBarrier: e.deps.ReadBarrier, Auth: e.deps.Settings.Auth,
+	gate := admission.Gate{State: e.deps.State, ReadBarrier: e.deps.Ready, Auth: e.deps.Settings.Auth,
 		WorkerTimeout: e.deps.Settings.WorkerTimeout}
 	// App.User is the driver's system account. SPARK_USER is SparkContext.sparkUser.
 	claimed := cmp.Or(executor.Environment["SPARK_USER"], a.User)

@@ -20,8 +20,8 @@ func (e *Endpoint) admitDriverClaim(ctx context.Context, a *fsm.App) error {
 		return nil
 	}
 	d, found := driverOfRun(e.deps.State(), a.DriverID)
-	if !found && e.deps.ReadBarrier != nil { // this master may be behind
-		if err := e.deps.ReadBarrier(ctx); err != nil {
+	if !found && e.deps.Ready != nil { // this master may be behind
+		if err := e.deps.Ready(ctx); err != nil {
 			return fmt.Errorf("look up driver %q: %w", a.DriverID, err)
 		}
 		d, found = driverOfRun(e.deps.State(), a.DriverID)

@@ -78,8 +78,8 @@ func TestClaimOfAnUnknownDriver(t *testing.T) {
 	id := runDriver(m, "alice")
 	claim := func(owner, runID string) (string, error) {
 		e, state := newEndpoint(t, m, true), behind
-		e.deps.State = func() *fsm.State { return state }
-		e.deps.ReadBarrier = func(context.Context) error { state = m.State(); return nil }
+		fsmtest.Override(&e.deps.Replica).OnState = func() *fsm.State { return state }
+		e.deps.Ready = func(context.Context) error { state = m.State(); return nil }
 		a := &fsm.App{Owner: owner, DriverID: runID}
 		err := e.admitDriverClaim(t.Context(), a)
 		return a.DriverID, err
@@ -93,8 +93,8 @@ func TestClaimOfAnUnknownDriver(t *testing.T) {
 	if got, err := claim("bob", "driver-1"); got != "" || err != nil {
 		t.Errorf("the next driver's id: %q, %v", got, err)
 	}
-	a := &fsm.App{DriverID: "driver-1"} // Deps of earlier releases have no ReadBarrier
+	a := &fsm.App{DriverID: "driver-1"} // Deps of earlier releases have no Ready
 	if err := newEndpoint(t, m, true).admitDriverClaim(t.Context(), a); a.DriverID != "" || err != nil {
-		t.Errorf("without a ReadBarrier: %q, %v", a.DriverID, err)
+		t.Errorf("without a Ready: %q, %v", a.DriverID, err)
 	}
 }

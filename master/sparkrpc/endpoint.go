@@ -43,15 +43,13 @@ var (
 
 // Deps is what an Endpoint needs of its master.
 type Deps struct {
+	fsm.Replica
 	Log      *slog.Logger
 	Settings config.Master
 	Health   health.Settings
 
-	State     func() *fsm.State
-	Subscribe func() (*fsm.State, *fsm.Subscription)
-	Propose   func(ctx context.Context, c fsm.Command, result any) error // has a command committed by the leader
-	// ReadBarrier returns when State has all that was committed before the call. It may be nil.
-	ReadBarrier func(context.Context) error
+	// Ready returns when State has all that was committed before the call. It may be nil.
+	Ready func(context.Context) error
 
 	// OtherLeader reports whether another master leads. changed is closed when the leader changes.
 	OtherLeader  func() (leads bool, changed <-chan struct{})

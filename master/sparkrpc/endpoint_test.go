@@ -49,8 +49,9 @@ func newEndpoint(t *testing.T, m *fsmtest.Machine, leads bool) *Endpoint {
 		t.Fatal(err)
 	}
 	return New(t.Context(), Deps{
-		Log: fsmtest.Logger(), Settings: settings, State: m.State, AppIDs: appIDs, ForwardDelay: time.Hour,
-		Propose:     func(_ context.Context, c fsm.Command, result any) error { return m.Try(c, result) },
+		Log: fsmtest.Logger(), Settings: settings, Replica: &fsmtest.Replica{OnState: m.State,
+			OnPropose: func(_ context.Context, c fsm.Command, result any) error { return m.Try(c, result) }},
+		AppIDs: appIDs, ForwardDelay: time.Hour,
 		OtherLeader: func() (bool, <-chan struct{}) { return !leads, nil },
 		Received:    func(string, error) {},
 		Peers:       peers.NewRegistry(), Identifier: peers.NewIdentifier(fsmtest.Logger(), m.State),
@@ -126,7 +127,11 @@ func TestRestartedMasterRegistersAnApplicationAfterItHasCaughtUp(t *testing.T) {
 	e := newEndpoint(t, m, true)
 	steps := make(chan string, 10)
 	e.deps.Identifier.AwaitCaughtUp = func(context.Context) error { steps <- "catch up"; return nil }
-	e.deps.Propose = func(context.Context, fsm.Command, any) error { steps <- "register"; return nil }
+	fsmtest.Override(&e.deps.Replica).OnPropose = func(context.Context, fsm.Command,
+		any) error {
+		steps <- "register"
+		return nil
+	}
 	tables := releases.Tables()
 	table := tables[len(tables)-1]
 	driver, driverAddr := serve(t, peers.Driver, silent{}, table.Newest().ProbeSUID)

@@ -37,8 +37,9 @@ func TestRestartedMasterWithoutALeaderRejectsASubmission(t *testing.T) {
 			tried[release.ProbeSUID] = true
 			identifier := peers.NewIdentifier(fsmtest.Logger(), m.State)
 			identifier.AwaitCaughtUp = func(context.Context) error { return errors.New("no leader") }
-			s := submission.New(submission.Deps{Log: fsmtest.Logger(), State: m.State, Identifier: identifier,
-				Ref: func() messages.Ref { return messages.Ref{Name: "Master", Host: "m", Port: 7077} }})
+			s := submission.New(submission.Deps{Log: fsmtest.Logger(), Replica: &fsmtest.Replica{OnState: m.State},
+				Identifier: identifier,
+				Ref:        func() messages.Ref { return messages.Ref{Name: "Master", Host: "m", Port: 7077} }})
 			done := make(chan struct{})
 			_, master := serve(t, "Master", receiver{receive: func(p *rpcenv.Peer, in messages.Message) {
 				defer close(done)

@@ -25,7 +25,8 @@ func TestJobGetsASparkWithTheLibrariesOfItsCatalog(t *testing.T) {
 	m.Do(&fsm.ChangeSettings{Set: map[string]string{config.KeyLibraries: "iceberg"}}, nil)
 	m.Do(&fsm.PutCatalog{Catalog: fsm.Catalog{Name: "lake", Group: "team", Updated: 1, Properties: map[string]string{
 		"spark.sql.defaultCatalog": "lake", "spark.sql.catalog.lake": "org.apache.iceberg.spark.SparkCatalog"}}}, nil)
-	s.deps.State, s.deps.MastersURL, s.deps.ServesConnect = m.State, func() string { return "spark://m:7077" }, true
+	fsmtest.Override(&s.deps.Replica).OnState, s.deps.MastersURL, s.deps.ServesConnect = m.State,
+		func() string { return "spark://m:7077" }, true
 
 	for _, c := range []struct {
 		catalog, version string

@@ -43,7 +43,8 @@ func TestKillAllSparesLaterDrivers(t *testing.T) {
 	}
 	earlier, later := submit(), submit()
 	s.deps.Settings.RetainedApplications = 0
-	s.deps.State, s.deps.ReadBarrier = m.State, func(context.Context) error { return nil }
+	fsmtest.Override(&s.deps.Replica).OnState, fsmtest.Override(&s.deps.Replica).OnReadBarrier = m.State,
+		func(context.Context) error { return nil }
 	s.deps.ProposeOnce = func(_ context.Context, _ string, c fsm.Command, result any) (uint64, error) {
 		return 0, m.Try(c, result)
 	}

@@ -82,7 +82,7 @@ func (s *Server) storedCatalog(ctx context.Context, by admission.Submitter, r re
 // awaitSettings returns when the state has the current stored settings. A follower that lags would otherwise give a
 // driver the values from before a change that has succeeded.
 func (s *Server) awaitSettings(ctx context.Context) error {
-	if err := s.awaitCaughtUp(ctx); err != nil || s.deps.ReadBarrier == nil {
+	if err := s.awaitCaughtUp(ctx); err != nil {
 		return err
 	}
 	return s.readBarrier(ctx)

@@ -19,9 +19,10 @@ func TestSiteDefaultsOfDrivers(t *testing.T) {
 		{false, "spark.c", "1", false}, {true, "spark.c", "1", true}, {true, submitTime, "1", false},
 		{true, config.KeySparkDefaults, "false", false}, {false, config.KeySparkDefaults, "true", true},
 	} {
-		s := New(Deps{State: fsmtest.New(t).State, Settings: config.Master{Site: config.SiteDefaults{
-			ForDrivers: c.enabled,
-			Properties: map[string]string{"spark.a": "site", "spark.b": "site"}}}})
+		s := New(Deps{Replica: &fsmtest.Replica{OnState: fsmtest.New(t).State},
+			Settings: config.Master{Site: config.SiteDefaults{
+				ForDrivers: c.enabled,
+				Properties: map[string]string{"spark.a": "site", "spark.b": "site"}}}})
 		r := &driverspec.Request{Properties: map[string]string{"spark.b": "own", c.key: c.value}}
 		want := maps.Clone(r.Properties)
 		if c.want {

@@ -34,6 +34,7 @@ type Server struct{ deps Deps }
 
 // Deps is what a Server needs of its master.
 type Deps struct {
+	fsm.Replica
 	Log        *slog.Logger
 	Settings   config.Master
 	Scheduling scheduler.Settings
@@ -42,13 +43,10 @@ type Deps struct {
 	// ServesConnect is set if this master has a Spark Connect gateway, and RequiresTokens if that authenticates.
 	ServesConnect, RequiresTokens bool
 
-	State       func() *fsm.State
-	ReadBarrier func(ctx context.Context) error // returns when State has all that was committed before the call
 	// AwaitCaughtUp returns when State has all that was committed before this master started. It may be nil.
 	AwaitCaughtUp func(ctx context.Context) error
-	// Propose has a command committed by the leader and fills result, which may be nil. ProposeOnce
-	// does so at most once for all commands with the same request id.
-	Propose     func(ctx context.Context, c fsm.Command, result any) error
+	// ProposeOnce is Propose, but at most once for all commands with the same request ID. It returns the index of the
+	// log entry.
 	ProposeOnce func(ctx context.Context, request string, c fsm.Command, result any) (index uint64, err error)
 
 	MastersURL   func() string       // spark:// with all masters of the cluster, for the driver

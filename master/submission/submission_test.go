@@ -96,7 +96,8 @@ func TestKillAllFails(t *testing.T) {
 			Driver: fsm.Driver{Cores: 1, MemoryMB: 1, Release: "build"}}, nil)
 	}
 	s := newServer(t)
-	s.deps.State, s.deps.ReadBarrier = m.State, func(context.Context) error { return nil }
+	fsmtest.Override(&s.deps.Replica).OnState, fsmtest.Override(&s.deps.Replica).OnReadBarrier = m.State,
+		func(context.Context) error { return nil }
 	s.deps.ProposeOnce = func(context.Context, string, fsm.Command, any) (uint64, error) {
 		return 0, errors.New("the log is closed")
 	}

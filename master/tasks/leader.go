@@ -31,12 +31,11 @@ const (
 
 // Deps is what a Leader needs of its master.
 type Deps struct {
+	fsm.Replica
 	Log      *slog.Logger
 	Settings config.Master
 	Health   health.Settings
 	Secrets  access.Secrets
-	State    func() *fsm.State
-	Propose  func(ctx context.Context, c fsm.Command, result any) error // as the leader; fails when the term has ended
 	AppIDs   *ids.Pattern
 	// Masters returns where all masters serve.
 	Masters func() *clusterpb.MasterList

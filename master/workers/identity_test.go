@@ -24,7 +24,7 @@ func TestAddressOfASilentWorkerIsFree(t *testing.T) {
 		log := slog.New(slog.DiscardHandler)
 		settings := health.NewSettings(config.Master{WorkerTimeout: time.Minute})
 		there := func(context.Context, *fsm.Worker) error { return nil }
-		d := Deps{Log: log, State: m.State, Dispatcher: dispatch.New(log, m.State),
+		d := Deps{Log: log, Replica: &fsmtest.Replica{OnState: m.State}, Dispatcher: dispatch.New(log, m.State),
 			Monitor: health.New(health.Deps{Log: log, State: m.State, Probe: there}, settings),
 			Prober:  &Prober{Ask: func(context.Context, *fsm.Worker, string) (bool, error) { return true, nil }}}
 		manager := New(t.Context(), d)

@@ -14,7 +14,7 @@ func TestOutageOfExecutorsIsExcusedUntilTheLimit(t *testing.T) {
 	state := fsmtest.New(t)
 	state.Worker("w")
 	app := state.App(1)
-	m := New(t.Context(), Deps{Log: fsmtest.Logger(), State: state.State})
+	m := New(t.Context(), Deps{Log: fsmtest.Logger(), Replica: &fsmtest.Replica{OnState: state.State}})
 	at := time.Now().Add(24 * time.Hour) // the age of the application is irrelevant
 	isExcused := func(transient bool) bool {
 		c := &fsm.ExecutorStateChanged{AppID: app.ID, State: fsm.ExecutorFailed, At: at.UnixMilli()}

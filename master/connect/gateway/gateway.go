@@ -57,14 +57,12 @@ type Runs interface {
 
 // Deps is what a Gateway needs of its master.
 type Deps struct {
+	fsm.Replica
 	Log     *slog.Logger
 	Guard   *access.Guard
 	Servers Servers
 	Runs    Runs
 	Secrets access.Secrets
-	State   func() *fsm.State
-	// ReadBarrier returns when State has all that was committed before the call.
-	ReadBarrier func(context.Context) error
 	// Gateways returns the host:port of every master's gateway.
 	Gateways func() []string
 	// Prepare is called before each call is forwarded to a ready server, and returns what its sessions must be

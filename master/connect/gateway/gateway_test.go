@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/internal/web/httpserver"
 	"github.com/firesteel/firesteel/master/connect/servers"
@@ -81,8 +82,8 @@ func newTestCluster(t *testing.T, secured *authority.Credentials) *testCluster {
 	if secured != nil {
 		guard.Identify = c.identify
 	}
-	c.gateway = New(t.Context(), Deps{Log: log, Guard: access.New(guard), Servers: c, ReadBarrier: c.barrier,
-		State: fsm.New(fsm.Config{}).State, Prepare: c.prepare,
+	c.gateway = New(t.Context(), Deps{Log: log, Guard: access.New(guard), Servers: c,
+		Replica: &fsmtest.Replica{OnReadBarrier: c.barrier, OnState: fsm.New(fsm.Config{}).State}, Prepare: c.prepare,
 		Gateways: func() []string { return []string{"m1:15002"} }})
 	c.gateway.patience = 0
 	ln, server := c.listen(), c.gateway.Server()

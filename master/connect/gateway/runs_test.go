@@ -40,8 +40,9 @@ func (c *testCluster) withRuns() testRuns {
 	m := fsmtest.New(c.T)
 	m.Do(&fsm.SetTicketKey{Key: []byte("0123456789abcdef")}, nil)
 	m.Worker("w")
-	r := testRuns{m, servers.New(servers.Deps{State: m.State, Subscribe: m.Subscribe}), make(chan runSession, 10)}
-	c.gateway.deps.State, c.gateway.deps.Runs = m.State, r
+	r := testRuns{m, servers.New(servers.Deps{Replica: &fsmtest.Replica{OnState: m.State, OnSubscribe: m.Subscribe}}),
+		make(chan runSession, 10)}
+	fsmtest.Override(&c.gateway.deps.Replica).OnState, c.gateway.deps.Runs = m.State, r
 	return r
 }
 

@@ -30,17 +30,14 @@ func newCluster(t *testing.T, servers config.ConnectServers, earlier ...fsm.Comm
 	c.Do(&fsm.RaiseFormat{To: fsm.NewestFormat()}, nil)
 	c.Do(&fsm.SetTicketKey{Key: []byte("0123456789abcdef")}, nil)
 	settings := config.Master{ConnectServers: servers, RetainedDrivers: 10}
-	propose := admission.NewLimiter(&settings, c.State, func(context.Context) error { return nil }).Wrap(
-		func(_ context.Context, cmd fsm.Command, result any) error { return c.Try(cmd, result) })
+	replica := admission.NewLimiter(&settings, c.Machine).Wrap(c.Machine)
 	c.Manager = New(Deps{
-		Log: fsmtest.Logger(), Settings: settings, Scheduling: scheduler.DefaultSettings(), State: c.State,
-		Subscribe: c.Subscribe, Propose: propose,
+		Log: fsmtest.Logger(), Settings: settings, Scheduling: scheduler.DefaultSettings(), Replica: replica,
 		Stderr: func(context.Context, string) (string, error) {
 			return "INFO starting\njava.lang.IllegalStateException: no catalog\n\tat x.Y\nINFO shutdown\n", nil
 		},
 		Submission: submission.New(submission.Deps{
-			Log: fsmtest.Logger(), Settings: settings, State: c.State, Propose: propose,
-			ReadBarrier:  func(context.Context) error { return nil },
+			Log: fsmtest.Logger(), Settings: settings, Replica: replica,
 			MastersURL:   func() string { return "spark://127.0.0.1:1" },
 			NextDriverID: func() (fsm.IDPattern, error) { return fsm.IDPattern{Prefix: "driver-"}, nil },
 			Submitted:    func(bool, error) {},

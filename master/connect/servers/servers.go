@@ -22,16 +22,13 @@ import (
 
 // Deps is what a Manager needs of its master.
 type Deps struct {
+	fsm.Replica
 	Log        *slog.Logger
 	Settings   config.Master
 	Scheduling scheduler.Settings
 	Secrets    access.Secrets
 	Submission *submission.Server
 
-	State     func() *fsm.State
-	Subscribe func() (*fsm.State, *fsm.Subscription)
-	// Propose has a command committed by the leader and fills result, which may be nil.
-	Propose func(ctx context.Context, c fsm.Command, result any) error
 	// Stderr returns the last bytes that a driver has logged, if the caller of the context may read them.
 	Stderr func(ctx context.Context, driverID string) (string, error)
 }

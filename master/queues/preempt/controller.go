@@ -35,9 +35,8 @@ func settingsOf(s *fsm.State) settings {
 
 // Deps is what a Controller, an IdleDetector and a ServerWatcher need of the leader.
 type Deps struct {
-	Log     *slog.Logger
-	State   func() *fsm.State
-	Propose func(ctx context.Context, c fsm.Command, result any) error
+	fsm.Replica
+	Log *slog.Logger
 	// Plan returns the claims of one round. since returns when a claimant began to wait. Times are in
 	// milliseconds since the epoch.
 	Plan func(s *fsm.State, at int64, since func(claimantID string) int64) []fsm.Claim

@@ -103,8 +103,8 @@ func (w *world) failOver() {
 			}
 			return load, err
 		}})
-	deps := Deps{Log: fsmtest.Logger(), State: w.State, Activity: w.activity, Reschedule: func() {},
-		Propose: func(_ context.Context, c fsm.Command, result any) (err error) {
+	deps := Deps{Log: fsmtest.Logger(), Replica: &fsmtest.Replica{OnState: w.State,
+		OnPropose: func(_ context.Context, c fsm.Command, result any) (err error) {
 			w.locked(func() {
 				if err = errors.New("no quorum"); !w.failing {
 					err = w.Try(c, result)
@@ -112,7 +112,7 @@ func (w *world) failOver() {
 				}
 			})
 			return err
-		},
+		}}, Activity: w.activity, Reschedule: func() {},
 		Plan: func(s *fsm.State, at int64, since func(string) int64) []fsm.Claim {
 			return scheduler.Preempt(s, scheduler.Settings{}, scheduler.PreemptInput{At: at, Since: since,
 				Exclude: scheduler.Obstructed(s, at)})

@@ -40,12 +40,9 @@ const (
 
 // Store keeps the replies of one cluster in its state.
 type Store struct {
-	Log   *slog.Logger
-	Keys  *authority.Credentials // nil on a cluster without authentication
-	State func() *fsm.State
-	// ReadBarrier returns when State has all that was committed before the call.
-	ReadBarrier func(ctx context.Context) error
-	Propose     func(ctx context.Context, c fsm.Command, result any) error
+	fsm.Replica
+	Log  *slog.Logger
+	Keys *authority.Credentials // nil on a cluster without authentication
 	// Status returns the gRPC status of an error of ReadBarrier.
 	Status func(error) error
 }

@@ -11,45 +11,47 @@ import (
 	"github.com/firesteel/firesteel/lib/units"
 )
 
-// Propose has a command committed and fills result, which may be nil.
-type Propose = func(ctx context.Context, c fsm.Command, result any) error
-
 // Limiter applies the limits on size and number to the submissions of one master, whichever protocol
 // they arrive by.
 type Limiter struct {
-	settings    config.SubmissionLimits
-	limits      fsm.Limits
-	state       func() *fsm.State
-	readBarrier func(context.Context) error
+	settings config.SubmissionLimits
+	limits   fsm.Limits
+	replica  fsm.Replica
 }
 
 // NewLimiter returns a Limiter. readBarrier returns when state has all that was committed before the call.
-func NewLimiter(settings *config.Master, state func() *fsm.State, readBarrier func(context.Context) error) *Limiter {
+func NewLimiter(settings *config.Master, replica fsm.Replica) *Limiter {
 	s := settings.Submissions
-	return &Limiter{settings: s, state: state, readBarrier: readBarrier,
+	return &Limiter{settings: s, replica: replica,
 		limits: fsm.Limits{PendingPerUser: s.PendingPerUser, PendingBytesPerUser: s.PendingBytesPerUser,
 			PendingBytes: s.PendingBytes, ServersPerUser: settings.ConnectServers.MaxPerUser}}
 }
 
-// Wrap returns a Propose that rejects an fsm.Submission over a limit with an *fsm.Refusal whose message is
+// Wrap returns a replica whose Propose rejects an fsm.Submission over a limit, with an *fsm.Refusal whose message is
 // meant for the submitter. It passes other commands on unchanged.
-func (l *Limiter) Wrap(propose Propose) Propose {
-	return func(ctx context.Context, c fsm.Command, result any) error {
-		submission, ok := c.(fsm.Submission)
-		if !ok {
-			return propose(ctx, c, result)
-		}
-		if err := checkSize(l.settings, submission); err != nil && !l.state().Repeats(submission) {
-			return reject(err)
-		}
-		demand := l.state().DemandOf(submission)
-		err := l.check(ctx, submission)
-		if err == nil {
-			submission.SetLimits(l.limits)
-			err = propose(ctx, submission, result)
-		}
-		return l.explain(err, demand)
+func (l *Limiter) Wrap(r fsm.Replica) fsm.Replica { return limited{Replica: r, limiter: l} }
+
+type limited struct {
+	fsm.Replica
+	limiter *Limiter
+}
+
+func (r limited) Propose(ctx context.Context, c fsm.Command, result any) error {
+	submission, ok := c.(fsm.Submission)
+	if !ok {
+		return r.Replica.Propose(ctx, c, result)
 	}
+	l := r.limiter
+	if err := checkSize(l.settings, submission); err != nil && !l.replica.State().Repeats(submission) {
+		return reject(err)
+	}
+	demand := l.replica.State().DemandOf(submission)
+	err := l.check(ctx, submission)
+	if err == nil {
+		submission.SetLimits(l.limits)
+		err = r.Replica.Propose(ctx, submission, result)
+	}
+	return l.explain(err, demand)
 }
 
 // CheckSize returns an error if a submission, or one of its values, is too large.
@@ -57,13 +59,13 @@ func (l *Limiter) CheckSize(c fsm.Submission) error { return checkSize(l.setting
 
 // check rejects what Apply would refuse, so that it takes no space in the log.
 func (l *Limiter) check(ctx context.Context, c fsm.Submission) error {
-	if s := l.state(); s.CheckLimits(l.limits, s.DemandOf(c)) == nil {
+	if s := l.replica.State(); s.CheckLimits(l.limits, s.DemandOf(c)) == nil {
 		return nil
 	}
-	if err := l.readBarrier(ctx); err != nil { // the backlog may have shrunk since this master's state
+	if err := l.replica.ReadBarrier(ctx); err != nil { // the backlog may have shrunk since this master's state
 		return fmt.Errorf("check the limits: %w", err)
 	}
-	s := l.state()
+	s := l.replica.State()
 	if err := s.CheckLimits(l.limits, s.DemandOf(c)); err != nil && !s.Repeats(c) {
 		return err
 	}
@@ -91,7 +93,7 @@ func (l *Limiter) explain(err error, d fsm.Demand) error {
 			"users would exceed %s; %s %s", units.Bytes(l.limits.PendingBytes), advice, config.KeyMaxPendingSize))
 	case fsm.RefusalServersPerUser:
 		has := "reached the limit"
-		if names := l.state().ServersBeside(d.Server); len(names) >= l.limits.ServersPerUser {
+		if names := l.replica.State().ServersBeside(d.Server); len(names) >= l.limits.ServersPerUser {
 			has = strings.Join(names, ", ")
 		}
 		return reject(fmt.Errorf("too many Spark Connect servers: user %q has %s, and "+

@@ -31,15 +31,15 @@ func newSlowLog(t *testing.T) *slowLog {
 }
 
 // master returns the Propose of a further master.
-func (l *slowLog) master(settings config.Master) Propose {
-	return NewLimiter(&settings, l.State, func(context.Context) error { return nil }).Wrap(
-		func(_ context.Context, c fsm.Command, result any) error {
+func (l *slowLog) master(settings config.Master) func(context.Context, fsm.Command, any) error {
+	return NewLimiter(&settings, l.Machine).Wrap(&fsmtest.Replica{
+		OnPropose: func(_ context.Context, c fsm.Command, result any) error {
 			time.Sleep(time.Second) // so that concurrent submissions see the same state
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			l.proposals++
 			return l.Try(c, result)
-		})
+		}}).Propose
 }
 
 func driverOf(user string) *fsm.SubmitDriver {

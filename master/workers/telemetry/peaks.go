@@ -25,9 +25,8 @@ const (
 
 // PeaksDeps is what a PeakRecorder needs from its leader.
 type PeaksDeps struct {
-	Log     *slog.Logger
-	State   func() *fsm.State
-	Propose func(ctx context.Context, c fsm.Command, result any) error
+	fsm.Replica
+	Log *slog.Logger
 }
 
 // PeakRecorder commits the memory peaks of Spark's executors and drivers. Values are rounded up, so a process

@@ -19,11 +19,11 @@ func TestPeaksAreCommittedOnlyWhenTheyGrow(t *testing.T) {
 		a := m.App(1)
 		m.Place(a, "w")
 		entries := 0
-		r := NewPeakRecorder(PeaksDeps{Log: fsmtest.Logger(), State: m.State,
-			Propose: func(_ context.Context, c fsm.Command, result any) error {
+		r := NewPeakRecorder(PeaksDeps{Log: fsmtest.Logger(), Replica: &fsmtest.Replica{OnState: m.State,
+			OnPropose: func(_ context.Context, c fsm.Command, result any) error {
 				entries++
 				return m.Try(c, result)
-			}})
+			}}})
 		go r.Run(t.Context())
 		for i, step := range []struct {
 			worker                   string

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/fsmtest"
 	sparkconfig "github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/lib/goroutines"
 	"github.com/firesteel/firesteel/master/workers"
@@ -49,7 +50,8 @@ func (f *fleet) startTerm(ctx context.Context, p *process, term uint64, s *fsm.S
 	}
 	t.health = t.newHealth(settings)
 	t.workers = workers.New(ctx, workers.Deps{
-		Log: discard, Term: term, Settings: spark, Health: settings, State: t.state, Propose: t.propose,
+		Log: discard, Term: term, Settings: spark, Health: settings,
+		Replica:     &fsmtest.Replica{OnState: t.state, OnPropose: t.propose},
 		ConfirmLead: t.confirmLead, RaiseTerm: func(context.Context, uint64) error { return nil },
 		Tasks: t.tasks, Dispatcher: t.dispatch, Monitor: t.health, Reschedule: t.reschedule, Prober: &workers.Prober{
 			Ask: func(_ context.Context, w *fsm.Worker, _ string) (bool, error) { return t.ask(w) == answers, nil },

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/master/pools"
 	"github.com/firesteel/firesteel/scheduler"
 )
@@ -220,13 +221,13 @@ func (p *process) commit(ctx context.Context, command fsm.Command, result any) e
 func (c *cloud) controller(p *process, term uint64) *pools.Controller {
 	return pools.New(pools.Deps{
 		Log: discard, Scheduling: scheduler.DefaultSettings(), Provider: cloudOf{c, p},
-		Propose: func(ctx context.Context, command fsm.Command, result any) error {
+		Replica: &fsmtest.Replica{OnPropose: func(ctx context.Context, command fsm.Command, result any) error {
 			if move, ok := command.(*fsm.MoveInstance); ok && move.To == fsm.InstanceGone {
 				c.checkForgotten(move.Name)
 			}
 			return p.commit(ctx, command, result)
 		},
-		State:       func() *fsm.State { p.awake(); return p.state.State() },
+			OnState: func() *fsm.State { p.awake(); return p.state.State() }},
 		ConfirmLead: func(ctx context.Context) error { return p.node.VerifyLeader(ctx, term) },
 		NewToken:    func(string) (string, *fsm.Token, error) { return "", nil, nil },
 	})

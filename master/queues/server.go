@@ -1,44 +1,45 @@
-package admin
+package queues
 
 import (
 	"context"
-	"errors"
 	"slices"
+	"time"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/files/queuefile"
 	"github.com/firesteel/firesteel/master/quorum/replay"
+	"github.com/firesteel/firesteel/master/requests"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
 
-// Queues serves clusterpb.Queues.
-type Queues struct {
+// Server serves clusterpb.Queues.
+type Server struct {
 	clusterpb.UnimplementedQueuesServer
-	*Server
+	*requests.Cluster
 }
 
-var _ clusterpb.QueuesServer = Queues{}
+var _ clusterpb.QueuesServer = Server{}
 
 var errQueuesDisabled = status.Error(codes.FailedPrecondition, "queues are disabled: run clusterctl queues enable")
 
 // ListQueues implements clusterpb.QueuesServer.
-func (q Queues) ListQueues(ctx context.Context, r *clusterpb.ListQueuesRequest) (*clusterpb.ListQueuesReply, error) {
-	s, err := q.read(ctx, r.GetStale())
+func (q Server) ListQueues(ctx context.Context, r *clusterpb.ListQueuesRequest) (*clusterpb.ListQueuesReply, error) {
+	s, err := q.Read(ctx, r.GetStale())
 	if err != nil {
 		return nil, err
 	}
-	return q.views(ctx, s).ListQueues(), nil
+	return q.ViewsOf(ctx, s).ListQueues(), nil
 }
 
 // ShowQueue implements clusterpb.QueuesServer.
-func (q Queues) ShowQueue(ctx context.Context, r *clusterpb.ShowQueueRequest) (*clusterpb.ShowQueueReply, error) {
-	s, err := q.read(ctx, r.GetStale())
+func (q Server) ShowQueue(ctx context.Context, r *clusterpb.ShowQueueRequest) (*clusterpb.ShowQueueReply, error) {
+	s, err := q.Read(ctx, r.GetStale())
 	if err != nil {
 		return nil, err
 	}
-	reply, ok := q.views(ctx, s).ShowQueue(r.GetName())
+	reply, ok := q.ViewsOf(ctx, s).ShowQueue(r.GetName())
 	if !ok {
 		return nil, queueNotFound(s, r.GetName())
 	}
@@ -54,9 +55,9 @@ func queueNotFound(s *fsm.State, name string) error {
 }
 
 // ExportQueues implements clusterpb.QueuesServer.
-func (q Queues) ExportQueues(ctx context.Context, _ *clusterpb.ExportQueuesRequest) (*clusterpb.ExportQueuesReply,
+func (q Server) ExportQueues(ctx context.Context, _ *clusterpb.ExportQueuesRequest) (*clusterpb.ExportQueuesReply,
 	error) {
-	s, err := q.read(ctx, false)
+	s, err := q.Read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -66,19 +67,19 @@ func (q Queues) ExportQueues(ctx context.Context, _ *clusterpb.ExportQueuesReque
 }
 
 // EnableQueues implements clusterpb.QueuesServer.
-func (q Queues) EnableQueues(ctx context.Context, r *clusterpb.EnableQueuesRequest) (*clusterpb.QueuesChangedReply,
+func (q Server) EnableQueues(ctx context.Context, r *clusterpb.EnableQueuesRequest) (*clusterpb.QueuesChangedReply,
 	error) {
 	return q.configure(ctx, r.GetDryRun(), func(stored *fsm.QueueConfig) *fsm.QueueConfig { return stored })
 }
 
 // DisableQueues implements clusterpb.QueuesServer.
-func (q Queues) DisableQueues(ctx context.Context, r *clusterpb.DisableQueuesRequest) (*clusterpb.QueuesChangedReply,
+func (q Server) DisableQueues(ctx context.Context, r *clusterpb.DisableQueuesRequest) (*clusterpb.QueuesChangedReply,
 	error) {
 	return q.configure(ctx, r.GetDryRun(), func(*fsm.QueueConfig) *fsm.QueueConfig { return nil })
 }
 
 // ApplyQueues implements clusterpb.QueuesServer.
-func (q Queues) ApplyQueues(ctx context.Context, r *clusterpb.ApplyQueuesRequest) (*clusterpb.QueuesChangedReply,
+func (q Server) ApplyQueues(ctx context.Context, r *clusterpb.ApplyQueuesRequest) (*clusterpb.QueuesChangedReply,
 	error) {
 	config, warnings, err := queuefile.Parse(r.GetFile())
 	if err != nil {
@@ -90,23 +91,23 @@ func (q Queues) ApplyQueues(ctx context.Context, r *clusterpb.ApplyQueuesRequest
 // configure enables the configuration that choose returns for the stored one, or disables queues if that
 // is nil. If another request changes the configuration meanwhile, it begins again, so that enabling
 // cannot undo that change and the reply has the true differences.
-func (q Queues) configure(ctx context.Context, dryRun bool, choose func(stored *fsm.QueueConfig) *fsm.QueueConfig,
+func (q Server) configure(ctx context.Context, dryRun bool, choose func(stored *fsm.QueueConfig) *fsm.QueueConfig,
 	warnings ...string) (*clusterpb.QueuesChangedReply, error) {
 	for {
-		s, err := q.read(ctx, false)
+		s, err := q.Read(ctx, false)
 		if err != nil {
 			return nil, err
 		}
 		stored := s.QueueSettings()
 		next := choose(&stored.Config)
-		command := &fsm.ConfigureQueues{Disable: next == nil, IfRevision: &stored.Revision, At: now()}
+		command := &fsm.ConfigureQueues{Disable: next == nil, IfRevision: &stored.Revision, At: time.Now().UnixMilli()}
 		if next != nil {
 			command.Config = *next
 		}
-		reply := q.views(ctx, s).PreviewQueues(next)
+		reply := q.ViewsOf(ctx, s).PreviewQueues(next)
 		reply.Warnings = slices.Concat(warnings, reply.Warnings)
 		if err := s.CheckCommand(command); err != nil && reply.Changed {
-			return nil, q.status(err)
+			return nil, q.Status(err)
 		}
 		if reply.DryRun = dryRun; dryRun || !reply.Changed {
 			return reply, nil
@@ -114,30 +115,24 @@ func (q Queues) configure(ctx context.Context, dryRun bool, choose func(stored *
 		reply.Revision = stored.Revision + 1
 		replay.Expect(ctx, reply)
 		var done fsm.QueuesConfigured
-		switch err := q.deps.Propose(ctx, command, &done); {
+		switch err := q.Propose(ctx, command, &done); {
 		case err == nil:
-			q.deps.Log.Info("queues configured", "enabled", reply.Enabled, "revision", done.Revision,
+			q.Log.Info("queues configured", "enabled", reply.Enabled, "revision", done.Revision,
 				"moved", done.Moved)
 			return reply, nil
-		case !refusedWith(err, fsm.RefusalQueuesChanged):
-			return nil, q.status(err)
+		case !requests.RefusedWith(err, fsm.RefusalQueuesChanged):
+			return nil, q.Status(err)
 		}
 	}
 }
 
-// refusedWith reports whether a command was refused with a reason code.
-func refusedWith(err error, reason string) bool {
-	var r *fsm.Refusal
-	return errors.As(err, &r) && r.Message == reason
-}
-
 // ReportUsage implements clusterpb.QueuesServer.
-func (q Queues) ReportUsage(ctx context.Context, r *clusterpb.ReportUsageRequest) (*clusterpb.ReportUsageReply, error) {
-	s, err := q.read(ctx, r.GetStale())
+func (q Server) ReportUsage(ctx context.Context, r *clusterpb.ReportUsageRequest) (*clusterpb.ReportUsageReply, error) {
+	s, err := q.Read(ctx, r.GetStale())
 	if err != nil {
 		return nil, err
 	}
-	reply, err := q.views(ctx, s).ReportUsage(r)
+	reply, err := q.ViewsOf(ctx, s).ReportUsage(r)
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}

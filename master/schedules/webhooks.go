@@ -1,4 +1,4 @@
-package admin
+package schedules
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/firesteel/firesteel/fsm"
@@ -18,9 +19,9 @@ import (
 )
 
 // ListWebhooks implements clusterpb.SchedulesServer.
-func (a Schedules) ListWebhooks(ctx context.Context, r *clusterpb.ListWebhooksRequest) (
+func (a Server) ListWebhooks(ctx context.Context, r *clusterpb.ListWebhooksRequest) (
 	*clusterpb.ListWebhooksReply, error) {
-	views, err := a.Admin.Views(ctx, r.GetStale())
+	views, err := a.Views(ctx, r.GetStale())
 	if err != nil {
 		return nil, err
 	}
@@ -28,7 +29,7 @@ func (a Schedules) ListWebhooks(ctx context.Context, r *clusterpb.ListWebhooksRe
 }
 
 // SetWebhook implements clusterpb.SchedulesServer.
-func (a Schedules) SetWebhook(ctx context.Context, r *clusterpb.SetWebhookRequest) (*clusterpb.SetWebhookReply, error) {
+func (a Server) SetWebhook(ctx context.Context, r *clusterpb.SetWebhookRequest) (*clusterpb.SetWebhookReply, error) {
 	if err := schedulefile.CheckName(r.GetName()); err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
@@ -44,7 +45,7 @@ func (a Schedules) SetWebhook(ctx context.Context, r *clusterpb.SetWebhookReques
 		return nil, status.Errorf(codes.InvalidArgument, "invalid webhook format %.40q: use one of %s", command.Format,
 			strings.Join(view.WebhookFormats, ", "))
 	}
-	return &clusterpb.SetWebhookReply{}, a.refusal(a.Admin.deps.Propose(ctx, command, nil))
+	return &clusterpb.SetWebhookReply{}, a.refusal(a.Propose(ctx, command, nil))
 }
 
 func validPort(port string) bool {
@@ -53,27 +54,27 @@ func validPort(port string) bool {
 }
 
 // TestWebhook implements clusterpb.SchedulesServer.
-func (a Schedules) TestWebhook(ctx context.Context, r *clusterpb.TestWebhookRequest) (
+func (a Server) TestWebhook(ctx context.Context, r *clusterpb.TestWebhookRequest) (
 	*clusterpb.TestWebhookReply, error) {
 	return &clusterpb.TestWebhookReply{},
-		a.changeWebhook(ctx, r.GetName(), &fsm.TestWebhook{Name: r.GetName(), At: now()})
+		a.changeWebhook(ctx, r.GetName(), &fsm.TestWebhook{Name: r.GetName(), At: time.Now().UnixMilli()})
 }
 
 // RemoveWebhook implements clusterpb.SchedulesServer.
-func (a Schedules) RemoveWebhook(ctx context.Context, r *clusterpb.RemoveWebhookRequest) (
+func (a Server) RemoveWebhook(ctx context.Context, r *clusterpb.RemoveWebhookRequest) (
 	*clusterpb.RemoveWebhookReply, error) {
 	replay.Expect(ctx, &clusterpb.RemoveWebhookReply{})
 	return &clusterpb.RemoveWebhookReply{}, a.changeWebhook(ctx, r.GetName(), &fsm.RemoveWebhook{Name: r.GetName()})
 }
 
 // changeWebhook is change for a command about an existing webhook.
-func (a Schedules) changeWebhook(ctx context.Context, name string, c fsm.Command) error {
-	s, err := a.Admin.read(ctx, false)
+func (a Server) changeWebhook(ctx context.Context, name string, c fsm.Command) error {
+	s, err := a.Read(ctx, false)
 	if err != nil {
 		return err
 	}
 	if _, known := s.Webhook(name); !known {
 		return status.Errorf(codes.NotFound, "webhook %.100q not found: see clusterctl webhook list", name)
 	}
-	return a.refusal(a.Admin.deps.Propose(ctx, c, nil))
+	return a.refusal(a.Propose(ctx, c, nil))
 }

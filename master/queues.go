@@ -5,45 +5,32 @@ import (
 	"fmt"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/master/queues"
 	"github.com/firesteel/firesteel/master/queues/preempt"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/scheduler"
 )
 
-// preemption returns the part of a term that preempts executors.
-func (d *leader) preemption() component {
-	c := preempt.NewController(d.preemptionDeps())
-	return component{handle: c.Handle, run: c.Run}
-}
+func (m *Master) queuesServer() queues.Server { return queues.Server{Cluster: m.admin.Cluster()} }
 
-// idleDetection returns the part of a term that finds idle applications.
-func (d *leader) idleDetection() component {
-	return component{run: preempt.NewIdleDetector(d.preemptionDeps()).Run}
-}
-
-// idleServers returns the part of a term that makes idle servers yield.
-func (d *leader) idleServers() component {
-	return component{run: preempt.NewServerWatcher(d.preemptionDeps()).Run}
-}
-
-// memoryWaivers returns the part of a term that lets requests run whose non-heap memory fits no worker.
-func (d *leader) memoryWaivers() component {
-	return component{run: func(ctx context.Context) { preempt.RunWaivers(ctx, d.preemptionDeps()) }}
-}
-
-// lossRecording returns the part of a term that records which executors are protected.
-func (d *leader) lossRecording() component {
-	return component{run: func(ctx context.Context) { preempt.RunLossRecorder(ctx, d.preemptionDeps()) }}
-}
-
-// unblocking returns the part of a term that keeps applications from waiting for their own stranded executors.
-func (d *leader) unblocking() component {
-	return component{run: func(ctx context.Context) { preempt.RunUnblocker(ctx, d.preemptionDeps()) }}
+// queueParts returns the parts of a term that take resources from work.
+func (d *leader) queueParts() components {
+	deps := d.preemptionDeps()
+	controller := preempt.NewController(deps)
+	return components{
+		{handle: controller.Handle, run: controller.Run},
+		{run: preempt.NewIdleDetector(deps).Run},
+		{run: preempt.NewServerWatcher(deps).Run},
+		{run: d.loans.Run},
+		{run: func(ctx context.Context) { preempt.RunLossRecorder(ctx, deps) }},
+		{run: func(ctx context.Context) { preempt.RunUnblocker(ctx, deps) }},
+		{run: func(ctx context.Context) { preempt.RunWaivers(ctx, deps) }},
+	}
 }
 
 // newLoanRecorder returns the part of a term that records borrowed memory.
 func (d *leader) newLoanRecorder() *preempt.LoanRecorder {
-	return preempt.NewLoanRecorder(preempt.Deps{Log: d.log, State: d.m.fsm.State, Propose: d.m.quorum.ProposeLocal,
+	return preempt.NewLoanRecorder(preempt.Deps{Log: d.log, Replica: d.m.quorum.AsLeader(),
 		Reschedule: func() { d.scheduling.trigger() }})
 }
 
@@ -70,7 +57,7 @@ func (d *leader) reclaimCores(ctx context.Context) error {
 // while free workers may still be reconnecting.
 func (d *leader) preemptionDeps() preempt.Deps {
 	return preempt.Deps{
-		Log: d.log, State: d.m.fsm.State, Propose: d.m.quorum.ProposeLocal, Activity: d.activity,
+		Log: d.log, Replica: d.m.quorum.AsLeader(), Activity: d.activity,
 		Plan: func(s *fsm.State, at int64, since func(string) int64) []fsm.Claim {
 			if d.health.Reconnecting() {
 				return nil

@@ -1,4 +1,4 @@
-package admin
+package schedules
 
 import (
 	"context"
@@ -17,13 +17,13 @@ import (
 )
 
 // TransferSchedule implements clusterpb.SchedulesServer.
-func (a Schedules) TransferSchedule(ctx context.Context, r *clusterpb.TransferScheduleRequest) (
+func (a Server) TransferSchedule(ctx context.Context, r *clusterpb.TransferScheduleRequest) (
 	*clusterpb.TransferScheduleReply, error) {
 	sc, err := a.control(ctx, r.GetName(), access.CheckControlSchedule)
 	if err != nil {
 		return nil, err
 	}
-	s, to := a.Admin.deps.State(), fsm.ScheduleKey{Owner: r.GetOwner(), Name: sc.Key.Name}
+	s, to := a.State(), fsm.ScheduleKey{Owner: r.GetOwner(), Name: sc.Key.Name}
 	command := &fsm.TransferSchedule{Key: sc.Key, Version: sc.Version, Owner: to.Owner, At: a.now()}
 	if _, taken := s.Schedule(to); taken && to != sc.Key {
 		return nil, status.Errorf(codes.AlreadyExists, "schedule %s exists: remove it first", to)
@@ -33,7 +33,7 @@ func (a Schedules) TransferSchedule(ctx context.Context, r *clusterpb.TransferSc
 	}
 	reply, next := &clusterpb.TransferScheduleReply{}, s.Assume(command)
 	if transferred, accepted := next.Schedule(to); accepted {
-		reply.Schedule = a.Admin.views(ctx, next).Schedule(transferred)
+		reply.Schedule = a.ViewsOf(ctx, next).Schedule(transferred)
 		reply.Schedule.Runs, reply.Schedule.Args = nil, nil
 	}
 	replay.Expect(ctx, reply)
@@ -42,7 +42,7 @@ func (a Schedules) TransferSchedule(ctx context.Context, r *clusterpb.TransferSc
 
 // admitFor gives a new owner the files of a schedule, and admits its definition as theirs. The schedule keeps its team
 // catalog, even if it has followed the former owner's default.
-func (a Schedules) admitFor(ctx context.Context, s *fsm.State, sc *fsm.Schedule, to fsm.ScheduleKey) (
+func (a Server) admitFor(ctx context.Context, s *fsm.State, sc *fsm.Schedule, to fsm.ScheduleKey) (
 	in fsm.NewSchedule, err error) {
 	owner, err := access.OwnerOfSchedule(s, &fsm.Schedule{Key: to}, time.UnixMilli(a.now()))
 	if err != nil {

@@ -1,4 +1,4 @@
-package admin
+package pools
 
 import (
 	"context"
@@ -7,36 +7,36 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/files/poolfile"
-	"github.com/firesteel/firesteel/master/pools"
 	"github.com/firesteel/firesteel/master/quorum/replay"
+	"github.com/firesteel/firesteel/master/requests"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
 
-// Pools serves clusterpb.Pools.
-type Pools struct {
+// Server serves clusterpb.Pools.
+type Server struct {
 	clusterpb.UnimplementedPoolsServer
-	*Server
+	*requests.Cluster
 	CheckProvider poolfile.CheckProvider
-	// Revoke is pools.Deps.Revoke; may be nil.
+	// Revoke is Deps.Revoke; may be nil.
 	Revoke func(ctx context.Context, instance string) error
 }
 
-var _ clusterpb.PoolsServer = Pools{}
+var _ clusterpb.PoolsServer = Server{}
 
 // ListPools implements clusterpb.PoolsServer.
-func (p Pools) ListPools(ctx context.Context, r *clusterpb.ListPoolsRequest) (*clusterpb.ListPoolsReply, error) {
-	s, err := p.read(ctx, r.GetStale())
+func (p Server) ListPools(ctx context.Context, r *clusterpb.ListPoolsRequest) (*clusterpb.ListPoolsReply, error) {
+	s, err := p.Read(ctx, r.GetStale())
 	if err != nil {
 		return nil, err
 	}
-	return p.views(ctx, s).ListPools(), nil
+	return p.ViewsOf(ctx, s).ListPools(), nil
 }
 
 // ExportPools implements clusterpb.PoolsServer.
-func (p Pools) ExportPools(ctx context.Context, _ *clusterpb.ExportPoolsRequest) (*clusterpb.ExportPoolsReply, error) {
-	s, err := p.read(ctx, false)
+func (p Server) ExportPools(ctx context.Context, _ *clusterpb.ExportPoolsRequest) (*clusterpb.ExportPoolsReply, error) {
+	s, err := p.Read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -44,28 +44,28 @@ func (p Pools) ExportPools(ctx context.Context, _ *clusterpb.ExportPoolsRequest)
 }
 
 // ApplyPools implements clusterpb.PoolsServer.
-func (p Pools) ApplyPools(ctx context.Context, r *clusterpb.ApplyPoolsRequest) (*clusterpb.ApplyPoolsReply, error) {
+func (p Server) ApplyPools(ctx context.Context, r *clusterpb.ApplyPoolsRequest) (*clusterpb.ApplyPoolsReply, error) {
 	specs, err := poolfile.Parse(r.GetFile(), p.CheckProvider)
 	if err != nil {
 		return nil, status.Errorf(codes.InvalidArgument, "invalid pool file: %v", err)
 	}
-	s, err := p.read(ctx, false)
+	s, err := p.Read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
-	command := &fsm.ConfigurePools{Pools: specs, At: now()}
+	command := &fsm.ConfigurePools{Pools: specs, At: time.Now().UnixMilli()}
 	if err := s.CheckCommand(command); err != nil {
-		return nil, p.status(err)
+		return nil, p.Status(err)
 	}
-	reply := p.views(ctx, s).PreviewPools(specs)
+	reply := p.ViewsOf(ctx, s).PreviewPools(specs)
 	if r.GetDryRun() {
 		return reply, nil
 	}
 	replay.Expect(ctx, reply)
-	if err := p.deps.Propose(ctx, command, nil); err != nil {
-		return nil, p.status(err)
+	if err := p.Propose(ctx, command, nil); err != nil {
+		return nil, p.Status(err)
 	}
-	p.deps.Log.Info("pools configured", "pools", len(specs))
+	p.Log.Info("pools configured", "pools", len(specs))
 	return reply, nil
 }
 
@@ -73,9 +73,9 @@ func (p Pools) ApplyPools(ctx context.Context, r *clusterpb.ApplyPoolsRequest) (
 const maxKeep = 24 * time.Hour
 
 // StartPoolWorker implements clusterpb.PoolsServer.
-func (p Pools) StartPoolWorker(ctx context.Context, r *clusterpb.StartPoolWorkerRequest) (
+func (p Server) StartPoolWorker(ctx context.Context, r *clusterpb.StartPoolWorkerRequest) (
 	*clusterpb.StartPoolWorkerReply, error) {
-	s, err := p.read(ctx, false)
+	s, err := p.Read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -88,27 +88,27 @@ func (p Pools) StartPoolWorker(ctx context.Context, r *clusterpb.StartPoolWorker
 		return nil, status.Errorf(codes.FailedPrecondition, "pool %s is failing: %s; try again in %s, or apply the "+
 			"pool file again to end the backoff", pool.Spec.Name, pool.Error, wait.Truncate(time.Second)+time.Second)
 	}
-	command := &fsm.AddInstance{Name: pools.NewName(s, pool), PoolID: pool.ID, At: now()}
+	command := &fsm.AddInstance{Name: NewName(s, pool), PoolID: pool.ID, At: time.Now().UnixMilli()}
 	if keep := r.GetKeepMs(); keep > 0 {
 		command.KeptUntil = command.At + min(keep, maxKeep.Milliseconds())
 	}
 	reply := &clusterpb.StartPoolWorkerReply{Worker: command.Name}
 	replay.Expect(ctx, reply)
-	switch err := p.deps.Propose(ctx, command, nil); {
-	case refusedWith(err, fsm.RefusalPoolFull):
+	switch err := p.Propose(ctx, command, nil); {
+	case requests.RefusedWith(err, fsm.RefusalPoolFull):
 		return nil, status.Errorf(codes.FailedPrecondition, "pool %s is at its maximum of %d: raise max, or try "+
 			"again when a worker has stopped", pool.Spec.Name, pool.Spec.Max)
 	case err != nil:
-		return nil, p.status(err)
+		return nil, p.Status(err)
 	}
 	return reply, nil
 }
 
 // StopPoolWorker implements clusterpb.PoolsServer. A worker that has stopped already is no error.
-func (p Pools) StopPoolWorker(ctx context.Context, r *clusterpb.StopPoolWorkerRequest) (
+func (p Server) StopPoolWorker(ctx context.Context, r *clusterpb.StopPoolWorkerRequest) (
 	*clusterpb.StopPoolWorkerReply, error) {
 	for {
-		s, err := p.read(ctx, false)
+		s, err := p.Read(ctx, false)
 		if err != nil {
 			return nil, err
 		}
@@ -116,22 +116,23 @@ func (p Pools) StopPoolWorker(ctx context.Context, r *clusterpb.StopPoolWorkerRe
 		if in == nil || in.State > fsm.InstanceRunning {
 			return &clusterpb.StopPoolWorkerReply{}, nil
 		}
-		command := fsm.Command(&fsm.DecommissionWorkers{IDs: []string{in.Name}, At: now()})
+		command := fsm.Command(&fsm.DecommissionWorkers{IDs: []string{in.Name}, At: time.Now().UnixMilli()})
 		if in.State.Starting() {
-			command = &fsm.MoveInstance{Name: in.Name, From: in.State, To: fsm.InstanceStopping, At: now()}
+			command = &fsm.MoveInstance{Name: in.Name, From: in.State, To: fsm.InstanceStopping,
+				At: time.Now().UnixMilli()}
 		}
-		if err := p.deps.Propose(ctx, command, nil); err == nil {
+		if err := p.Propose(ctx, command, nil); err == nil {
 			return &clusterpb.StopPoolWorkerReply{}, nil
-		} else if !refusedWith(err, fsm.RefusalInstanceChanged) {
-			return nil, p.status(err)
+		} else if !requests.RefusedWith(err, fsm.RefusalInstanceChanged) {
+			return nil, p.Status(err)
 		}
 	}
 }
 
 // ForgetPoolWorker implements clusterpb.PoolsServer.
-func (p Pools) ForgetPoolWorker(ctx context.Context, r *clusterpb.ForgetPoolWorkerRequest) (
+func (p Server) ForgetPoolWorker(ctx context.Context, r *clusterpb.ForgetPoolWorkerRequest) (
 	*clusterpb.ForgetPoolWorkerReply, error) {
-	s, err := p.read(ctx, false)
+	s, err := p.Read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -144,19 +145,19 @@ func (p Pools) ForgetPoolWorker(ctx context.Context, r *clusterpb.ForgetPoolWork
 		return nil, status.Errorf(codes.FailedPrecondition, "worker %s is %s: only a STOPPING worker can be forgotten",
 			in.Name, in.State)
 	}
-	if p.Revoke != nil && !pools.StartedHere(s, in.Name) { // otherwise its certificate ends with its record
+	if p.Revoke != nil && !StartedHere(s, in.Name) { // otherwise its certificate ends with its record
 		if err := p.Revoke(ctx, in.Name); err != nil {
 			return nil, err
 		}
 	}
-	forget := &fsm.MoveInstance{Name: in.Name, From: in.State, To: fsm.InstanceGone, At: now(),
+	forget := &fsm.MoveInstance{Name: in.Name, From: in.State, To: fsm.InstanceGone, At: time.Now().UnixMilli(),
 		Detail: "an administrator has removed its record"}
 	replay.Expect(ctx, &clusterpb.ForgetPoolWorkerReply{})
-	if err := p.deps.Propose(ctx, forget, nil); err != nil && !refusedWith(err, fsm.RefusalInstanceChanged) {
-		return nil, p.status(err)
+	if err := p.Propose(ctx, forget, nil); err != nil && !requests.RefusedWith(err, fsm.RefusalInstanceChanged) {
+		return nil, p.Status(err)
 	}
-	if err := p.deps.Propose(ctx, &fsm.RecordAction{Action: "pools forget", Subject: in.Name}, nil); err != nil {
-		p.deps.Log.Warn("action not recorded in the audit trail", "action", "pools forget", "error", err)
+	if err := p.Propose(ctx, &fsm.RecordAction{Action: "pools forget", Subject: in.Name}, nil); err != nil {
+		p.Log.Warn("action not recorded in the audit trail", "action", "pools forget", "error", err)
 	}
 	return &clusterpb.ForgetPoolWorkerReply{}, nil
 }

@@ -1,4 +1,4 @@
-package admin
+package schedules
 
 import (
 	"context"
@@ -9,20 +9,20 @@ import (
 )
 
 // Forms returns what the forms of a schedule's page call.
-func (a Schedules) Forms() web.ScheduleOperator { return scheduleForms{a} }
+func (a Server) Forms() web.ScheduleOperator { return scheduleForms{a} }
 
-type scheduleForms struct{ schedules Schedules }
+type scheduleForms struct{ schedules Server }
 
 func (f scheduleForms) RunSchedule(ctx context.Context, r *clusterpb.RunScheduleRequest) (
 	*clusterpb.RunScheduleReply, error) {
-	ctx, cancel := f.schedules.Admin.deps.Submission.Bound(ctx)
+	ctx, cancel := f.schedules.Bound(ctx)
 	defer cancel()
 	return replay.Do(ctx, f.schedules.RunSchedule, r)
 }
 
 func (f scheduleForms) PauseSchedule(ctx context.Context, r *clusterpb.PauseScheduleRequest) (
 	*clusterpb.PauseScheduleReply, error) {
-	ctx, cancel := f.schedules.Admin.deps.Submission.Bound(ctx)
+	ctx, cancel := f.schedules.Bound(ctx)
 	defer cancel()
 	return replay.Do(ctx, f.schedules.PauseSchedule, r)
 }

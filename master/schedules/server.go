@@ -1,4 +1,4 @@
-package admin
+package schedules
 
 import (
 	"cmp"
@@ -19,6 +19,7 @@ import (
 	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/master/quorum/replay"
+	"github.com/firesteel/firesteel/master/requests"
 	"github.com/firesteel/firesteel/master/submission"
 	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -26,11 +27,12 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Schedules serves clusterpb.Schedules.
-type Schedules struct {
+// Server serves clusterpb.Schedules.
+type Server struct {
 	clusterpb.UnimplementedSchedulesServer
-	// Admin is not embedded, because a release would freeze all its methods as those of Schedules.
-	Admin *Server
+	*requests.Cluster
+	// Prepare checks a request as a submission would, and returns its driver.
+	Prepare func(ctx context.Context, r *driverspec.Request, uploads *fsm.Uploads) (*fsm.SubmitDriver, error)
 	// CheckSize returns an error if a submission exceeds a limit on its size.
 	CheckSize func(fsm.Submission) error
 	// CopyUploads gives the caller of the context a copy of another user's uploads. The error is a gRPC status.
@@ -39,14 +41,14 @@ type Schedules struct {
 	Now func() time.Time
 }
 
-func (a Schedules) now() int64 {
+func (a Server) now() int64 {
 	if a.Now == nil {
-		return now()
+		return time.Now().UnixMilli()
 	}
 	return a.Now().UnixMilli()
 }
 
-var _ clusterpb.SchedulesServer = Schedules{}
+var _ clusterpb.SchedulesServer = Server{}
 
 // scheduleRefusals has the statuses for the reason codes of fsm.
 var scheduleRefusals = map[string]error{
@@ -72,25 +74,25 @@ var scheduleRefusals = map[string]error{
 }
 
 // change has a command about schedules committed. The error is a gRPC status.
-func (a Schedules) change(ctx context.Context, c fsm.Command, result any) error {
-	if _, err := a.Admin.read(ctx, false); err != nil {
+func (a Server) change(ctx context.Context, c fsm.Command, result any) error {
+	if _, err := a.Read(ctx, false); err != nil {
 		return err
 	}
-	return a.refusal(a.Admin.deps.Propose(ctx, c, result))
+	return a.refusal(a.Propose(ctx, c, result))
 }
 
-func (a Schedules) refusal(err error) error {
+func (a Server) refusal(err error) error {
 	if err == nil {
 		return nil
 	}
-	if known := scheduleRefusals[refusalText(err)]; known != nil {
+	if known := scheduleRefusals[requests.RefusalText(err)]; known != nil {
 		return known
 	}
-	return a.Admin.status(err)
+	return a.Status(err)
 }
 
-func (a Schedules) find(ctx context.Context, s *fsm.State, name string) (*fsm.Schedule, error) {
-	sc, ok := a.Admin.views(ctx, s).FindSchedule(view.ScheduleKeyOf(name, callerName(ctx)))
+func (a Server) find(ctx context.Context, s *fsm.State, name string) (*fsm.Schedule, error) {
+	sc, ok := a.ViewsOf(ctx, s).FindSchedule(view.ScheduleKeyOf(name, requests.CallerName(ctx)))
 	if !ok {
 		return nil, status.Errorf(codes.NotFound, "schedule %.100q not found: see clusterctl schedule list, and "+
 			"write OWNER/NAME for another user's schedule", name)
@@ -98,18 +100,10 @@ func (a Schedules) find(ctx context.Context, s *fsm.State, name string) (*fsm.Sc
 	return sc, nil
 }
 
-// callerName returns the owner of the caller's schedules; "" on a cluster without authentication.
-func callerName(ctx context.Context) string {
-	if c := access.CallerOf(ctx); c != nil && c.Authenticated() {
-		return c.User
-	}
-	return ""
-}
-
 // control returns a schedule for which the caller passes a check.
-func (a Schedules) control(ctx context.Context, name string, check func(context.Context, *fsm.Schedule) error) (
+func (a Server) control(ctx context.Context, name string, check func(context.Context, *fsm.Schedule) error) (
 	*fsm.Schedule, error) {
-	s, err := a.Admin.read(ctx, false)
+	s, err := a.Read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -121,9 +115,9 @@ func (a Schedules) control(ctx context.Context, name string, check func(context.
 }
 
 // ListSchedules implements clusterpb.SchedulesServer.
-func (a Schedules) ListSchedules(ctx context.Context, r *clusterpb.ListSchedulesRequest) (
+func (a Server) ListSchedules(ctx context.Context, r *clusterpb.ListSchedulesRequest) (
 	*clusterpb.ListSchedulesReply, error) {
-	views, err := a.Admin.Views(ctx, r.GetStale())
+	views, err := a.Views(ctx, r.GetStale())
 	if err != nil {
 		return nil, err
 	}
@@ -131,9 +125,9 @@ func (a Schedules) ListSchedules(ctx context.Context, r *clusterpb.ListSchedules
 }
 
 // ShowSchedule implements clusterpb.SchedulesServer.
-func (a Schedules) ShowSchedule(ctx context.Context, r *clusterpb.ShowScheduleRequest) (
+func (a Server) ShowSchedule(ctx context.Context, r *clusterpb.ShowScheduleRequest) (
 	*clusterpb.ShowScheduleReply, error) {
-	s, err := a.Admin.read(ctx, r.GetStale())
+	s, err := a.Read(ctx, r.GetStale())
 	if err != nil {
 		return nil, err
 	}
@@ -141,20 +135,20 @@ func (a Schedules) ShowSchedule(ctx context.Context, r *clusterpb.ShowScheduleRe
 	if err != nil {
 		return nil, err
 	}
-	return &clusterpb.ShowScheduleReply{Index: s.Index(), Schedule: a.Admin.views(ctx, s).Schedule(sc)}, nil
+	return &clusterpb.ShowScheduleReply{Index: s.Index(), Schedule: a.ViewsOf(ctx, s).Schedule(sc)}, nil
 }
 
 // PutSchedules implements clusterpb.SchedulesServer.
-func (a Schedules) PutSchedules(ctx context.Context, r *clusterpb.PutSchedulesRequest) (
+func (a Server) PutSchedules(ctx context.Context, r *clusterpb.PutSchedulesRequest) (
 	*clusterpb.PutSchedulesReply, error) {
-	s, err := a.Admin.read(ctx, false)
+	s, err := a.Read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
 	if len(r.GetSchedules()) > fsm.MaxSchedulesPerUser {
 		return nil, scheduleRefusals[fsm.ScheduleLimit]
 	}
-	command := &fsm.PutSchedules{Owner: callerName(ctx), Replace: r.GetReplace()}
+	command := &fsm.PutSchedules{Owner: requests.CallerName(ctx), Replace: r.GetReplace()}
 	for _, d := range r.GetSchedules() {
 		if slices.ContainsFunc(command.Schedules, func(in fsm.NewSchedule) bool { return in.Name == d.GetName() }) {
 			return nil, status.Errorf(codes.InvalidArgument, "duplicate schedule %q", d.GetName())
@@ -196,12 +190,12 @@ func (a Schedules) PutSchedules(ctx context.Context, r *clusterpb.PutSchedulesRe
 		return reply, nil
 	}
 	replay.Expect(ctx, reply)
-	return reply, a.refusal(a.Admin.deps.Propose(ctx, command, nil))
+	return reply, a.refusal(a.Propose(ctx, command, nil))
 }
 
 // admitInPlaceOf is admit for a definition that replaces that of a schedule, or nil. Only a definition that selects a
 // catalog, or stops doing so, changes which catalog the runs get.
-func (a Schedules) admitInPlaceOf(ctx context.Context, s *fsm.State, d *clusterpb.ScheduleDefinition,
+func (a Server) admitInPlaceOf(ctx context.Context, s *fsm.State, d *clusterpb.ScheduleDefinition,
 	old *fsm.Schedule) (fsm.NewSchedule, error) {
 	if old != nil && old.Catalog != nil {
 		ctx = jobconf.WithFixed(ctx, jobconf.FixedForRun(old, old.Catalog))
@@ -226,7 +220,7 @@ func (a Schedules) admitInPlaceOf(ctx context.Context, s *fsm.State, d *clusterp
 
 // checkOmittedSiteDefaults rejects a definition that would move the tables of a schedule, which may be nil, by
 // omitting config.KeySparkDefaults. An upgrade can have added that property, so the owner's file lacks it.
-func (a Schedules) checkOmittedSiteDefaults(s *fsm.State, old *fsm.Schedule, in fsm.NewSchedule) error {
+func (a Server) checkOmittedSiteDefaults(s *fsm.State, old *fsm.Schedule, in fsm.NewSchedule) error {
 	if _, isSet := in.Spec.Properties[config.KeySparkDefaults]; isSet || old == nil {
 		return nil
 	}
@@ -234,7 +228,7 @@ func (a Schedules) checkOmittedSiteDefaults(s *fsm.State, old *fsm.Schedule, in 
 	if !wasSet {
 		return nil
 	}
-	site := jobconf.SiteOf(s, &a.Admin.deps.Settings)
+	site := jobconf.SiteOf(s, a.Settings)
 	next := &fsm.Schedule{Key: old.Key, Spec: in.Spec, Admission: in.Admission, Catalog: in.Catalog}
 	before := jobconf.Resolve(s, site, jobconf.OfSchedule(old))
 	after := jobconf.Resolve(s, site, jobconf.OfSchedule(next))
@@ -246,7 +240,7 @@ func (a Schedules) checkOmittedSiteDefaults(s *fsm.State, old *fsm.Schedule, in 
 }
 
 // admit checks a definition as the submission of a run would be checked now.
-func (a Schedules) admit(ctx context.Context, s *fsm.State, d *clusterpb.ScheduleDefinition) (
+func (a Server) admit(ctx context.Context, s *fsm.State, d *clusterpb.ScheduleDefinition) (
 	in fsm.NewSchedule, err error) {
 	spec, _, err := schedulefile.Spec(d)
 	if err != nil {
@@ -262,11 +256,11 @@ func (a Schedules) admit(ctx context.Context, s *fsm.State, d *clusterpb.Schedul
 	if !driverspec.IsURL(spec.AppResource) {
 		return in, fmt.Errorf("invalid application %.100q: use a URL, such as that of an upload", spec.AppResource)
 	}
-	request, err := schedulefile.Request(spec, schedulefile.In(spec.TimeZone, now()))
+	request, err := schedulefile.Request(spec, schedulefile.In(spec.TimeZone, time.Now().UnixMilli()))
 	if err != nil {
 		return in, err
 	}
-	driver, err := a.Admin.deps.Submission.Prepare(ctx, driverspec.FromProto(request), nil)
+	driver, err := a.Prepare(ctx, driverspec.FromProto(request), nil)
 	if err != nil {
 		return in, err
 	}
@@ -277,7 +271,7 @@ func (a Schedules) admit(ctx context.Context, s *fsm.State, d *clusterpb.Schedul
 		Uploads: driver.Driver.Uploads}, a.CheckSize(driver)
 }
 
-func (a Schedules) preview(ctx context.Context, s *fsm.State, c *fsm.PutSchedules) *clusterpb.PutSchedulesReply {
+func (a Server) preview(ctx context.Context, s *fsm.State, c *fsm.PutSchedules) *clusterpb.PutSchedulesReply {
 	reply, next := &clusterpb.PutSchedulesReply{}, s.Assume(c)
 	for _, in := range c.Schedules {
 		key, action := fsm.ScheduleKey{Owner: c.Owner, Name: in.Name}, "created"
@@ -287,13 +281,13 @@ func (a Schedules) preview(ctx context.Context, s *fsm.State, c *fsm.PutSchedule
 			action = "unchanged"
 		} else if exists {
 			action, differences = "changed", schedulefile.Differences(old.Spec, in.Spec)
-			site := jobconf.SiteOf(s, &a.Admin.deps.Settings)
+			site := jobconf.SiteOf(s, a.Settings)
 			before, after := dependents.NextCatalog(s, site, old).Name, dependents.NextCatalog(next, site, sc).Name
 			if before != after {
 				differences = append(differences, "catalog: "+cmp.Or(before, "(none)")+" -> "+cmp.Or(after, "(none)"))
 			}
 		}
-		v := a.Admin.views(ctx, next).Schedule(sc)
+		v := a.ViewsOf(ctx, next).Schedule(sc)
 		v.Runs, v.Args, v.Warnings = nil, nil, nil
 		warnings := schedulefile.Warnings(in.Spec)
 		if name := strings.TrimSpace(in.Spec.Properties[storage.CatalogProperty]); name != "" {
@@ -309,9 +303,9 @@ func (a Schedules) preview(ctx context.Context, s *fsm.State, c *fsm.PutSchedule
 }
 
 // ExportSchedules implements clusterpb.SchedulesServer.
-func (a Schedules) ExportSchedules(ctx context.Context, r *clusterpb.ExportSchedulesRequest) (
+func (a Server) ExportSchedules(ctx context.Context, r *clusterpb.ExportSchedulesRequest) (
 	*clusterpb.ExportSchedulesReply, error) {
-	s, err := a.Admin.read(ctx, false)
+	s, err := a.Read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -324,7 +318,7 @@ func (a Schedules) ExportSchedules(ctx context.Context, r *clusterpb.ExportSched
 		selected = append(selected, sc)
 	}
 	for sc := range s.Schedules() {
-		if len(r.GetNames()) == 0 && sc.Key.Owner == callerName(ctx) && !s.OwnerRemoved(sc) {
+		if len(r.GetNames()) == 0 && sc.Key.Owner == requests.CallerName(ctx) && !s.OwnerRemoved(sc) {
 			selected = append(selected, sc)
 		}
 	}
@@ -332,13 +326,13 @@ func (a Schedules) ExportSchedules(ctx context.Context, r *clusterpb.ExportSched
 }
 
 // PauseSchedule implements clusterpb.SchedulesServer.
-func (a Schedules) PauseSchedule(ctx context.Context, r *clusterpb.PauseScheduleRequest) (
+func (a Server) PauseSchedule(ctx context.Context, r *clusterpb.PauseScheduleRequest) (
 	*clusterpb.PauseScheduleReply, error) {
 	sc, err := a.control(ctx, r.GetName(), access.CheckOperateSchedule)
 	if err != nil {
 		return nil, err
 	}
-	if r.GetResume() && a.Admin.deps.State().OwnerRemoved(sc) {
+	if r.GetResume() && a.State().OwnerRemoved(sc) {
 		return nil, scheduleRefusals[fsm.ScheduleOwnerRemoved]
 	}
 	reply := &clusterpb.PauseScheduleReply{}
@@ -362,7 +356,7 @@ func outstanding(sc *fsm.Schedule, at int64) int64 {
 }
 
 // RunSchedule implements clusterpb.SchedulesServer.
-func (a Schedules) RunSchedule(ctx context.Context, r *clusterpb.RunScheduleRequest) (
+func (a Server) RunSchedule(ctx context.Context, r *clusterpb.RunScheduleRequest) (
 	*clusterpb.RunScheduleReply, error) {
 	sc, err := a.control(ctx, r.GetName(), access.CheckOperateSchedule)
 	if err != nil {
@@ -374,7 +368,7 @@ func (a Schedules) RunSchedule(ctx context.Context, r *clusterpb.RunScheduleRequ
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
-	catalog := a.currentCatalog(a.Admin.deps.State(), sc)
+	catalog := a.currentCatalog(a.State(), sc)
 	var command fsm.Command = &fsm.RequestRun{Key: sc.Key, Due: times[0].UnixMilli(), At: at, Catalog: catalog,
 		Backfill: !meansNow(date)}
 	if len(times) > 1 {
@@ -396,11 +390,11 @@ func (a Schedules) RunSchedule(ctx context.Context, r *clusterpb.RunScheduleRequ
 }
 
 // currentCatalog returns the catalog of a run that starts now, or nil if the owner's default has yet to be decided.
-func (a Schedules) currentCatalog(s *fsm.State, sc *fsm.Schedule) *fsm.FixedCatalog {
+func (a Server) currentCatalog(s *fsm.State, sc *fsm.Schedule) *fsm.FixedCatalog {
 	if fixed := jobconf.CatalogOfSchedule(sc); fixed != nil {
 		return fixed
 	}
-	next := jobconf.Resolve(s, jobconf.SiteOf(s, &a.Admin.deps.Settings), jobconf.OfSchedule(sc)).Catalog
+	next := jobconf.Resolve(s, jobconf.SiteOf(s, a.Settings), jobconf.OfSchedule(sc)).Catalog
 	if next.Undecided || s.OwnerRemoved(sc) {
 		return nil
 	}
@@ -438,7 +432,7 @@ func requestedTimes(spec *fsm.ScheduleSpec, date string, at int64) ([]time.Time,
 }
 
 // RemoveSchedule implements clusterpb.SchedulesServer.
-func (a Schedules) RemoveSchedule(ctx context.Context, r *clusterpb.RemoveScheduleRequest) (
+func (a Server) RemoveSchedule(ctx context.Context, r *clusterpb.RemoveScheduleRequest) (
 	*clusterpb.RemoveScheduleReply, error) {
 	sc, err := a.control(ctx, r.GetName(), access.CheckControlSchedule)
 	if err != nil {
@@ -452,9 +446,9 @@ func (a Schedules) RemoveSchedule(ctx context.Context, r *clusterpb.RemoveSchedu
 }
 
 // removed returns the reply to the removal of a schedule, which lists its live drivers.
-func (a Schedules) removed(sc *fsm.Schedule) *clusterpb.RemoveScheduleReply {
+func (a Server) removed(sc *fsm.Schedule) *clusterpb.RemoveScheduleReply {
 	reply := &clusterpb.RemoveScheduleReply{}
-	for d := range a.Admin.deps.State().Drivers() {
+	for d := range a.State().Drivers() {
 		if d.Scheduled != nil && d.Scheduled.Key == sc.Key {
 			reply.Drivers = append(reply.Drivers, d.ID)
 		}

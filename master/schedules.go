@@ -3,12 +3,13 @@ package master
 import (
 	"time"
 
-	"github.com/firesteel/firesteel/master/admin"
 	"github.com/firesteel/firesteel/master/schedules"
 )
 
 // clockWait bounds how long overdue runs wait for the clocks of the other masters.
 const clockWait = 30 * time.Second
+
+func (d *leader) scheduleParts() components { return components{d.recurringRuns(), d.webhooks()} }
 
 // recurringRuns returns the part of a term that starts the runs of schedules.
 func (d *leader) recurringRuns() component {
@@ -16,20 +17,21 @@ func (d *leader) recurringRuns() component {
 	c := schedules.New(schedules.Deps{
 		Log: d.log, Now: clock.Now, Elapsed: func() time.Duration { return time.Since(began) },
 		Informed: func() bool { return d.workers.Heard() && (clock.Known() || time.Since(began) >= clockWait) },
-		State:    m.fsm.State, Propose: m.limiter.Wrap(m.quorum.ProposeLocal),
-		Prepare: m.submission.Prepare, Secured: !m.guard.Open(), RetainedDrivers: m.cfg.Spark.RetainedDrivers,
+		Replica:  m.limiter.Wrap(m.quorum.AsLeader()),
+		Prepare:  m.submission.Prepare, Secured: !m.guard.Open(), RetainedDrivers: m.cfg.Spark.RetainedDrivers,
 	})
 	return component{handle: c.Handle, run: c.Run}
 }
 
 // webhooks returns the part of a term that delivers notices about schedules.
 func (d *leader) webhooks() component {
-	n := schedules.NewNotifier(schedules.NotifierDeps{Log: d.log, State: d.m.fsm.State,
-		Propose: d.m.quorum.ProposeLocal, WebURL: d.m.browserURL})
+	n := schedules.NewNotifier(schedules.NotifierDeps{Log: d.log, Replica: d.m.quorum.AsLeader(),
+		WebURL: d.m.browserURL})
 	return component{handle: n.Handle, run: n.Run}
 }
 
-func (m *Master) schedulesServer() admin.Schedules {
-	return admin.Schedules{Admin: m.admin, CheckSize: m.limiter.CheckSize, Now: m.quorum.Clock().Now,
+func (m *Master) schedulesServer() schedules.Server {
+	return schedules.Server{Cluster: m.admin.Cluster(), Prepare: m.submission.Prepare, CheckSize: m.limiter.CheckSize,
+		Now:         m.quorum.Clock().Now,
 		CopyUploads: m.jobs.CopyUploads}
 }

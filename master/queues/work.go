@@ -1,10 +1,12 @@
-package admin
+package queues
 
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/master/requests"
 	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"
@@ -35,9 +37,9 @@ func workNotFound(id string) error {
 }
 
 // changeWork proposes the command that build returns for work that the caller may change.
-func (q Queues) changeWork(ctx context.Context, id string, build func(*fsm.State, queuedWork) (fsm.Command, error)) (
+func (q Server) changeWork(ctx context.Context, id string, build func(*fsm.State, queuedWork) (fsm.Command, error)) (
 	*clusterpb.AppQueueReply, error) {
-	s, err := q.read(ctx, false)
+	s, err := q.Read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -56,24 +58,24 @@ func (q Queues) changeWork(ctx context.Context, id string, build func(*fsm.State
 	if err != nil {
 		return nil, err
 	}
-	switch err := q.deps.Propose(ctx, command, nil); {
-	case refusedWith(err, fsm.RefusalHeldByOperator):
+	switch err := q.Propose(ctx, command, nil); {
+	case requests.RefusedWith(err, fsm.RefusalHeldByOperator):
 		return nil, status.Errorf(codes.PermissionDenied,
 			"permission denied: an operator has put %s on hold, and only an operator can resume it", w.id)
-	case refusedWith(err, fsm.RefusalUnknownWork):
+	case requests.RefusedWith(err, fsm.RefusalUnknownWork):
 		return nil, workNotFound(id)
-	case refusedWith(err, fsm.RefusalQueuesDisabled), refusedWith(err, fsm.RefusalUnknownQueue):
+	case requests.RefusedWith(err, fsm.RefusalQueuesDisabled), requests.RefusedWith(err, fsm.RefusalUnknownQueue):
 		return nil, status.Error(codes.FailedPrecondition, "the queue configuration has just changed: try again")
 	case err != nil:
-		return nil, q.status(err)
+		return nil, q.Status(err)
 	}
-	if s, err = q.read(ctx, false); err != nil {
+	if s, err = q.Read(ctx, false); err != nil {
 		return nil, err
 	}
 	if w, ok = findWork(s, id); !ok {
 		return nil, workNotFound(id)
 	}
-	return q.views(ctx, s).AppQueue(w.id, w.admission), nil
+	return q.ViewsOf(ctx, s).AppQueue(w.id, w.admission), nil
 }
 
 // operates reports whether the caller is exempt from the access rules of queues.
@@ -83,9 +85,9 @@ func operates(ctx context.Context) bool {
 }
 
 // MoveApp implements clusterpb.QueuesServer.
-func (q Queues) MoveApp(ctx context.Context, r *clusterpb.MoveAppRequest) (*clusterpb.AppQueueReply, error) {
+func (q Server) MoveApp(ctx context.Context, r *clusterpb.MoveAppRequest) (*clusterpb.AppQueueReply, error) {
 	return q.changeWork(ctx, r.GetId(), func(s *fsm.State, w queuedWork) (fsm.Command, error) {
-		move := &fsm.MoveWork{ID: w.id, Queue: r.GetQueue(), At: now()}
+		move := &fsm.MoveWork{ID: w.id, Queue: r.GetQueue(), At: time.Now().UnixMilli()}
 		next := w.admission
 		next.Principal, next.Queue = w.user, cmp.Or(move.Queue, next.Queue)
 		if r.Priority != nil {
@@ -143,17 +145,17 @@ func checkLimits(s *fsm.State, w queuedWork, to *fsm.QueueSpec) error {
 }
 
 // HoldApp implements clusterpb.QueuesServer.
-func (q Queues) HoldApp(ctx context.Context, r *clusterpb.HoldAppRequest) (*clusterpb.AppQueueReply, error) {
+func (q Server) HoldApp(ctx context.Context, r *clusterpb.HoldAppRequest) (*clusterpb.AppQueueReply, error) {
 	return q.hold(ctx, r.GetId(), false)
 }
 
 // ResumeApp implements clusterpb.QueuesServer.
-func (q Queues) ResumeApp(ctx context.Context, r *clusterpb.ResumeAppRequest) (*clusterpb.AppQueueReply, error) {
+func (q Server) ResumeApp(ctx context.Context, r *clusterpb.ResumeAppRequest) (*clusterpb.AppQueueReply, error) {
 	return q.hold(ctx, r.GetId(), true)
 }
 
-func (q Queues) hold(ctx context.Context, id string, resume bool) (*clusterpb.AppQueueReply, error) {
+func (q Server) hold(ctx context.Context, id string, resume bool) (*clusterpb.AppQueueReply, error) {
 	return q.changeWork(ctx, id, func(_ *fsm.State, w queuedWork) (fsm.Command, error) {
-		return &fsm.HoldWork{ID: w.id, Resume: resume, Operator: operates(ctx), At: now()}, nil
+		return &fsm.HoldWork{ID: w.id, Resume: resume, Operator: operates(ctx), At: time.Now().UnixMilli()}, nil
 	})
 }
