@@ -13,7 +13,7 @@ const appsEndOnce behaviour = "applications end once"
 // driverIsBeingKilled reports whether an application unregisters because its driver is being killed.
 func (t *txn) driverIsBeingKilled(a *App) bool {
 	d, ok := t.driver(a.DriverID)
-	return ok && t.does(appsEndOnce) && d.Workload() != WorkloadJob && !d.completesWithRun() &&
+	return ok && t.does(appsEndOnce) && d.Workload() != WorkloadDetachedJob && !d.completesWithRun() &&
 		(d.KillRequested || d.EvictRequested && !d.Supervise)
 }
 
@@ -21,7 +21,7 @@ func (t *txn) driverIsBeingKilled(a *App) bool {
 // Spark's shutdown hook unregisters the application however the driver exits, so FINISHED is all that
 // the masters knew when it ended. Earlier applications of the run keep their state.
 func (t *txn) amendLastApp(d *Driver, s AppState, message string, at int64) {
-	if !t.does(appsFollowDriver) || s == AppFinished || d.Workload() == WorkloadJob || d.Started == 0 {
+	if !t.does(appsFollowDriver) || s == AppFinished || d.Workload() == WorkloadDetachedJob || d.Started == 0 {
 		return
 	}
 	if done := t.lastAppOf(d); done != nil && done.App.State == AppFinished {

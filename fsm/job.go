@@ -25,7 +25,7 @@ func (s *State) Live(id string) bool {
 
 // WaitsForPredecessor reports whether a driver is not to be placed yet because of Job.After.
 func (s *State) WaitsForPredecessor(d *Driver) bool {
-	return d.Workload() == WorkloadJob && d.Job.After != "" && s.Live(d.Job.After)
+	return d.Workload() == WorkloadDetachedJob && d.Job.After != "" && s.Live(d.Job.After)
 }
 
 // JournalPart is what one process of a job's driver has written: the numbers of chunks of two files.
@@ -52,7 +52,7 @@ const acceptsLateJournals behaviour = "journals of lost runs are accepted"
 func (c *CommitJournal) apply(t *txn) (any, *Refusal) {
 	d, ok := t.driver(c.RunID)
 	late := ok && d.State == DriverRelaunching && c.Part.Entries > 0 && t.does(acceptsLateJournals)
-	if !ok || d.Workload() != WorkloadJob || d.RunID != c.RunID || d.State != DriverRunning && !late {
+	if !ok || d.Workload() != WorkloadDetachedJob || d.RunID != c.RunID || d.State != DriverRunning && !late {
 		return nil, refuse(CodeUnknownDriver, "%s is not the present run of a job", c.RunID)
 	}
 	parts := slices.Clone(d.Job.Journal)

@@ -16,7 +16,7 @@ func (s *State) ShuffleUsers(w *Worker) (apps []*App) {
 // so at the placement leaves no moment at which the worker seems empty while it has files.
 func (t *txn) noteShuffleUser(workerID string, a *App) {
 	w, _ := t.worker(workerID)
-	if !w.ShuffleService || !a.Workload().Stateful() || slices.Contains(w.ShuffleApps, a.Seq) {
+	if !w.ShuffleService || !a.Workload().RunsSpark() || slices.Contains(w.ShuffleApps, a.Seq) {
 		return
 	}
 	w = copyWorker(w)

@@ -66,7 +66,7 @@ func (m *Master) restorePending(ctx context.Context) error {
 // old runs cannot interfere, since the restored cluster rejects their secrets.
 func (m *Master) relaunchJobs(ctx context.Context) error {
 	for d := range m.fsm.State().Drivers() {
-		if d.Workload() != fsm.WorkloadJob || d.State != fsm.DriverRunning {
+		if d.Workload() != fsm.WorkloadDetachedJob || d.State != fsm.DriverRunning {
 			continue
 		}
 		lost := &fsm.DriverLost{ID: d.RunID, WorkerID: d.WorkerID, Reason: "the cluster was restored from a backup",

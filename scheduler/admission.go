@@ -49,8 +49,8 @@ func (r *request) needsAdmission() bool {
 }
 
 func isPlacedAsBySpark(d *fsm.Driver) bool {
-	servesScript := d.Server != nil && d.Server.Role().StartedFor.Run != ""
-	return d.Job == nil && d.Client == nil && !servesScript
+	servesScript := d.Workload() == fsm.WorkloadServer && d.Server.Role().StartedFor.Run != ""
+	return d.Workload().RunsSpark() && !servesScript
 }
 
 // admits reports whether a request may be placed on a worker. A driver takes a worker that leaves capacity for its
@@ -74,7 +74,8 @@ func (b *accounts) admissionOf(r *request) *admission {
 		return b.admitting.admission
 	}
 	d, n := r.driver, b.needsOf(r.driver, nil)
-	key := admissionKey{needs: n.key(), shape: string(b.keys.signature(&r.Shape)), job: d.Job != nil,
+	key := admissionKey{needs: n.key(), shape: string(b.keys.signature(&r.Shape)),
+		job:       d.Workload() == fsm.WorkloadDetachedJob,
 		impatient: isImpatient(d, b.at)}
 	if len(d.Sessions) > 0 {
 		key.server = d
@@ -116,7 +117,8 @@ func (a *admission) alone(horizon availability) *driverSet {
 func (a *admission) decide(w *fsm.Worker) bool {
 	isStatic, horizon := w.Pool == "", a.horizon
 	switch {
-	case isStatic && a.exceedsStaticShare(a.request), a.request.driver.Job != nil && !a.isFeasibleForJob(w):
+	case isStatic && a.exceedsStaticShare(a.request), a.request.driver.Workload() == fsm.WorkloadDetachedJob &&
+		!a.isFeasibleForJob(w):
 		return false
 	case a.immediate && a.with(w, usable).meets(a.needs):
 		return true
@@ -145,7 +147,7 @@ func (a *admission) isSafe(w *fsm.Worker, own availability) bool {
 		}
 		mayWait := own == 0 || horizon < own
 		for _, d := range remaining {
-			isOwn := d == added || d.Client != nil && d.Client.ServerID == added.ID
+			isOwn := d == added || d.Workload() == fsm.WorkloadConnectJob && d.Client.ServerID == added.ID
 			if !(isOwn && mayWait) && !slices.Contains(a.deadlocked[horizon], d) {
 				return false
 			}

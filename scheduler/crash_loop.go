@@ -28,7 +28,7 @@ type crashLoop struct {
 // crashLoopOf returns the crashes since the last executor of an application that ended otherwise. Executors that
 // crash side by side count once.
 func crashLoopOf(s *fsm.State, a *fsm.App) (loop crashLoop) {
-	if len(a.FinishedExecutors) <= freeCrashes || !a.Workload().Stateful() {
+	if len(a.FinishedExecutors) <= freeCrashes || !a.Workload().RunsSpark() {
 		return loop
 	}
 	var earliest *fsm.Executor

@@ -119,7 +119,7 @@ func (e *explainer) isRefused(r *request) bool {
 func (e *explainer) describeRefusal(r *request) string {
 	a := e.admissionOf(r)
 	executor := needsText(&a.needs.shapes[len(a.needs.shapes)-1])
-	if a.horizon == 0 && r.driver.Job != nil {
+	if a.horizon == 0 && r.driver.Workload() == fsm.WorkloadDetachedJob {
 		return fmt.Sprintf("no room for a first executor: a task needs %s, which no worker or limit of its queue "+
 			"leaves beside the %d MiB of the job's driver; request less for each task", executor, r.MemoryMB)
 	}

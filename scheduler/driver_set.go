@@ -31,7 +31,7 @@ type driverSet struct {
 }
 
 // holdsCapacity reports whether a running driver stays for as long as it has work.
-func holdsCapacity(d *fsm.Driver) bool { return !isSpareServer(d) && !d.Ending() }
+func holdsCapacity(d *fsm.Driver) bool { return !d.IsSpare() && !d.Ending() }
 
 func (x *driverSet) has(d *fsm.Driver) bool {
 	if d == x.added.driver {
@@ -132,7 +132,7 @@ func firstLacking(a *fsm.App) int {
 }
 
 func (b *accounts) serverOf(client *fsm.Driver) (*fsm.Driver, bool) {
-	if client.Client == nil {
+	if client.Workload() != fsm.WorkloadConnectJob {
 		return nil, false
 	}
 	return b.state.Driver(client.Client.ServerID)

@@ -214,7 +214,7 @@ func (e *explainer) explain(r *request, since int64) Explanation {
 		return x
 	}
 	waitsForTask := x.Cause != WaitsForRoom && x.Cause != Reserved // those are about the driver itself
-	if r.driver != nil && r.driver.Job != nil && waitsForTask {
+	if r.driver != nil && r.driver.Workload() == fsm.WorkloadDetachedJob && waitsForTask {
 		x.Shape = e.admissionOf(r).needs.shapes[0]
 	}
 	x.Same = e.same(r)
@@ -277,7 +277,7 @@ func sameKind(a, b *fsm.Driver) bool {
 	if !sameShape(a.Shape(), b.Shape()) {
 		return false
 	}
-	if a.Job == nil || b.Job == nil {
+	if a.Workload() != fsm.WorkloadDetachedJob || b.Workload() != fsm.WorkloadDetachedJob {
 		return true
 	}
 	x, y := a.Requirements()[0], b.Requirements()[0]

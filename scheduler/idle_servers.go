@@ -27,10 +27,8 @@ func idleServers(s *fsm.State) (out []*fsm.Driver) {
 }
 
 func isHistoryServer(d *fsm.Driver) bool {
-	return d != nil && d.Server != nil && d.Server.Key.Kind == fsm.HistoryServer
+	return d != nil && d.Serves(fsm.HistoryServer)
 }
-
-func isSpareServer(d *fsm.Driver) bool { return d.Server != nil && d.Server.Key.Spare() }
 
 func hasRequests(s *fsm.State) bool { return s.WaitingDriverCount()+s.WantedShapeCount() > 0 }
 

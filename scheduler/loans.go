@@ -65,7 +65,7 @@ func (f forecast) reclaimLoans(s *fsm.State, since func(string) int64) []fsm.Cla
 	}}
 	for _, p := range blocked.Drivers {
 		// Neither a spare server nor a history page is worth a running task.
-		if d, _ := s.Driver(p.DriverID); !isHistoryServer(d) && !isSpareServer(d) {
+		if d, _ := s.Driver(p.DriverID); !isHistoryServer(d) && !d.IsSpare() {
 			r.reclaim(p.WorkerID, d.ID, d.MemoryMB)
 		}
 	}

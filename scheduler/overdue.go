@@ -81,7 +81,8 @@ func (p *pass) keepFor(r *request, o *order) {
 		}
 	}
 	// A limit does not hold back new Connect clients, so their memory must be kept on the worker.
-	awaitsClients := slices.ContainsFunc(recent, func(d *fsm.Driver) bool { return d.Client != nil })
+	awaitsClients := slices.ContainsFunc(recent,
+		func(d *fsm.Driver) bool { return d.Workload() == fsm.WorkloadConnectJob })
 	isOnlyLimited := p.blocker(r) != permitted && !awaitsClients
 	p.add(r.user, 1, r.growth(r.Cores))
 	o.reorder(r.user)
@@ -117,7 +118,7 @@ func (p *planner) keep(kept *keeping, o *order) {
 func (p *pass) awaitedRequests(drivers []*fsm.Driver) (out []*request) {
 	clients := map[string]bool{} // by user
 	for _, d := range drivers {
-		if d.Client != nil {
+		if d.Workload() == fsm.WorkloadConnectJob {
 			clients[d.Client.User] = true
 		}
 	}
@@ -212,7 +213,7 @@ func (x *outlook) completeQueue(name string) (recent []*fsm.Driver) {
 		}
 	}
 	for d := range x.state.Drivers() {
-		if d.Admission.Queue == name && d.Client == nil && x.completeDriver(d) {
+		if d.Admission.Queue == name && d.Workload() != fsm.WorkloadConnectJob && x.completeDriver(d) {
 			recent = append(recent, d)
 		}
 	}
@@ -234,7 +235,7 @@ func (x *outlook) completeExecutorsOn(w *fsm.Worker) *candidateWorker {
 // completeDriversOn removes the recent Connect clients of a worker, or its other recent drivers, and returns them.
 func (x *outlook) completeDriversOn(s *candidateWorker, clients bool) (recent []*fsm.Driver) {
 	for d := range x.state.DriversOn(s.w.ID) {
-		if (d.Client != nil) == clients && x.completeDriver(d) {
+		if (d.Workload() == fsm.WorkloadConnectJob) == clients && x.completeDriver(d) {
 			s.subtract(-d.CoresHeld(), -d.MemoryMB-d.LoanMB, d.Needs, -1)
 			recent = append(recent, d)
 		}

@@ -44,7 +44,7 @@ func (c *capacityView) strandedApps() (apps map[uint64]bool, workers map[string]
 		for d := range s.DriversOn(id) {
 			for a := range s.AppsOfDriver(d) {
 				shape := a.Shape(&a.Profiles[0]).In(s.Queue(a.Admission.Queue))
-				if a.Workload().Stateful() && a.Cores == 0 && !slices.ContainsFunc(poolsFor(s, &shape), canGrow) {
+				if a.Workload().RunsSpark() && a.Cores == 0 && !slices.ContainsFunc(poolsFor(s, &shape), canGrow) {
 					put(&apps, a.Seq, true)
 					put(&workers, id, true)
 				}

@@ -180,7 +180,7 @@ func (g *growth) hasPendingWork() bool {
 }
 
 // statesItsDemand reports whether pools grow for all that an application requests, whatever its tasks are.
-func statesItsDemand(a *fsm.App) bool { return !a.Workload().Stateful() || a.MaxCores < fsm.Unlimited }
+func statesItsDemand(a *fsm.App) bool { return !a.Workload().RunsSpark() || a.MaxCores < fsm.Unlimited }
 
 // worthwhileCores returns a function with the number of cores for which pools grow. A Spark application
 // without spark.cores.max gets those that its remaining tasks would keep busy for busyStarts start

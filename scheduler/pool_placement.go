@@ -46,7 +46,7 @@ func usableCores(s *fsm.State) func(*fsm.App) int {
 // TakesAllCores reports whether an application's request says nothing about the cores that it needs.
 func TakesAllCores(a *fsm.App) bool {
 	p := &a.Profiles[0]
-	return a.Workload().Stateful() && a.MaxCores >= fsm.Unlimited && (p.Target >= fsm.Unlimited || p.Cores <= 0)
+	return a.Workload().RunsSpark() && a.MaxCores >= fsm.Unlimited && (p.Target >= fsm.Unlimited || p.Cores <= 0)
 }
 
 // coresForTasks returns the cores of the whole executors that run a number of tasks at once.

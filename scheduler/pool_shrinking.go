@@ -115,7 +115,7 @@ func (k *shrinking) contentsOf(w *fsm.Worker) (c contents) {
 func (k *shrinking) hasOnlyStalledJobs(c contents) bool {
 	for _, d := range c.drivers {
 		apps := slices.Collect(k.state.AppsOfDriver(d))
-		if d.Workload() != fsm.WorkloadJob || d.Ending() || !slices.ContainsFunc(apps, k.isStalled) {
+		if d.Workload() != fsm.WorkloadDetachedJob || d.Ending() || !slices.ContainsFunc(apps, k.isStalled) {
 			return false
 		}
 	}
@@ -144,7 +144,7 @@ func (k *shrinking) idleFor(ms int64, apps []*fsm.App) bool {
 
 func (k *shrinking) isUnreported(a *fsm.App) bool {
 	_, reported := k.in.Loads[a.Seq]
-	return !reported && a.Workload().Stateful()
+	return !reported && a.Workload().RunsSpark()
 }
 
 // considerDrain stops or drains a worker that accepts work, if nothing needs it.

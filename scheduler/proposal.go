@@ -37,7 +37,7 @@ func (x *proposal) isMilderThan(other *proposal) bool {
 // isDisruptive reports whether the executor may have shuffle output that a running stage needs. Native
 // executors yield between tasks.
 func (c candidate) isDisruptive() bool {
-	return c.State == fsm.ExecutorRunning && !c.isIdle() && c.request.app.Workload().Stateful()
+	return c.State == fsm.ExecutorRunning && !c.isIdle() && c.request.app.Workload().RunsSpark()
 }
 
 // takesOnlyIdle reports whether a request is not worth a task: one that a pool will serve, a History Server, or an

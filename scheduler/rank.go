@@ -66,7 +66,9 @@ func (r *request) counted(h *fsm.Holdings) fsm.Amount {
 	return h.Used
 }
 
-func (r *request) isClient() bool { return r.driver != nil && r.driver.Client != nil }
+func (r *request) isClient() bool {
+	return r.driver != nil && r.driver.Workload() == fsm.WorkloadConnectJob
+}
 
 func executorCores(h *fsm.Holdings) int { return h.Used.Cores - h.Drivers.Cores }
 

@@ -18,7 +18,7 @@ func mayDisrupt(config *fsm.PreemptionConfig, a *fsm.App, claimant *request, at 
 
 // quietUntil returns the earliest time of the next round for claimants that have an executor.
 func quietUntil(config *fsm.PreemptionConfig, a *fsm.App) int64 {
-	if len(a.Preempted) == 0 || !a.Workload().Stateful() {
+	if len(a.Preempted) == 0 || !a.Workload().RunsSpark() {
 		return math.MinInt64
 	}
 	return a.Preempted[len(a.Preempted)-1] + config.QuietMS
@@ -32,7 +32,7 @@ func exhausted(config *fsm.PreemptionConfig, a *fsm.App, at int64) bool {
 // countsUntil returns until when at least n rounds count against an application.
 func countsUntil(config *fsm.PreemptionConfig, a *fsm.App, n int) int64 {
 	switch {
-	case config.MaxRounds == 0 || len(a.Preempted) < n || !a.Workload().Stateful():
+	case config.MaxRounds == 0 || len(a.Preempted) < n || !a.Workload().RunsSpark():
 		return math.MinInt64
 	case config.WindowMS == 0:
 		return math.MaxInt64

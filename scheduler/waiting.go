@@ -152,11 +152,12 @@ func (x Explainer) WaitingKinds() []Wait {
 // kindsBehind returns the first driver of a shape, and the first of each other kind that has this shape.
 func (e *explainer) kindsBehind(first *fsm.Driver) []*fsm.Driver {
 	kinds := []*fsm.Driver{first}
-	if first.Job == nil {
+	if first.Workload() != fsm.WorkloadDetachedJob {
 		return kinds
 	}
 	for d := range e.state.WaitingDrivers() {
-		if d.Job == nil || d.FenceMS > 0 || len(kinds) == maxShapes || !sameShape(d.Shape(), first.Shape()) {
+		if d.Workload() != fsm.WorkloadDetachedJob || d.FenceMS > 0 || len(kinds) == maxShapes ||
+			!sameShape(d.Shape(), first.Shape()) {
 			continue
 		}
 		if !slices.ContainsFunc(kinds, func(known *fsm.Driver) bool { return sameKind(known, d) }) {
@@ -248,7 +249,8 @@ func (e *explainer) capacityWait(r *request) (w Wait, fits bool) {
 	} else if offered.free {
 		w.Cause, w.Reason = NoRoomForExecutor, e.describeRefusal(r)
 	}
-	if r.driver != nil && r.driver.Job != nil { // it waits for a worker that can run its task
+	// it waits for a worker that can run its task
+	if r.driver != nil && r.driver.Workload() == fsm.WorkloadDetachedJob {
 		if task := e.offerFor(&e.admissionOf(r).needs.shapes[0]); task.Cause.NeedsOtherWorkers() {
 			w = task.Wait
 		}

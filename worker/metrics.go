@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/metrics"
 	"github.com/firesteel/firesteel/lib/diskspace"
 	"github.com/firesteel/firesteel/worker/launch"
@@ -35,7 +36,7 @@ func (w *Worker) allocatedDrivers() []launch.DriverInfo {
 	}
 	drivers := w.drivers.Running()
 	for i := range drivers {
-		if spec := &drivers[i].Spec; spec.Server != nil && idle[spec.RunID] {
+		if spec := &drivers[i].Spec; spec.Workload() == fsm.WorkloadServer && idle[spec.RunID] {
 			spec.Cores = 0
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -26,7 +27,7 @@ func (w *Worker) olderProcesses(ctx context.Context) *clusterpb.OlderProcesses {
 			continue
 		}
 		driver := &clusterpb.OlderDriver{Id: info.Spec.ID}
-		if info.Spec.Server != nil {
+		if info.Spec.Workload() == fsm.WorkloadServer {
 			driver.ServiceKind = info.Spec.Server.Kind
 		}
 		older.Drivers = append(older.Drivers, driver)

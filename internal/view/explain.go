@@ -58,7 +58,7 @@ func (r *Reader) Explain(ctx context.Context, id string, reach func(context.Cont
 
 // subjectOf returns the ID of the server that runs the queries of a running Connect job, and any other ID as it is.
 func (r *Reader) subjectOf(id string) string {
-	if d, live := r.state.Driver(id); live && d.Client != nil && !d.Waiting() {
+	if d, live := r.state.Driver(id); live && d.Workload() == fsm.WorkloadConnectJob && !d.Waiting() {
 		if server, live := r.state.Driver(d.Client.ServerID); live {
 			return server.ID
 		}
@@ -69,7 +69,7 @@ func (r *Reader) subjectOf(id string) string {
 // serverWaits explains a Connect job that the gateway keeps waiting.
 func (r *Reader) serverWaits(id string) []Explanation {
 	d, live := r.state.Driver(id)
-	if !live || d.Client == nil || d.Client.Wait == 0 || d.Waiting() {
+	if !live || d.Workload() != fsm.WorkloadConnectJob || d.Client.Wait == 0 || d.Waiting() {
 		return nil
 	}
 	wait := Wait{Driver: d.ID, Cause: "WAITS_FOR_SERVER", Reason: r.clientReason(d)}

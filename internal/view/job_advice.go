@@ -5,7 +5,7 @@ import "github.com/firesteel/firesteel/fsm"
 // jobAdvice returns the memory advice for the executors of a Connect job, which belong to the application of the
 // job's own server. It is empty for other drivers.
 func (r *Reader) jobAdvice(d *fsm.Driver) string {
-	if d.Client == nil || d.Client.ServerID == "" {
+	if d.Workload() != fsm.WorkloadConnectJob || d.Client.ServerID == "" {
 		return ""
 	}
 	server, retained := r.FindDriver(d.Client.ServerID)
@@ -29,7 +29,7 @@ func (r *Reader) jobAdvice(d *fsm.Driver) string {
 
 // servesOneRun reports whether a driver is the server of one Connect job, and thus has that job's settings.
 func servesOneRun(d *fsm.Driver) bool {
-	return d.Server != nil && d.Server.Role().Purpose == fsm.ForOneRun
+	return d.Workload() == fsm.WorkloadServer && d.Server.Role().Purpose == fsm.ForOneRun
 }
 
 // ranOutOfMemory reports whether an executor of an application has failed for lack of any kind of memory.

@@ -263,20 +263,20 @@ func (r *Reader) executorAdvice(a *fsm.App) string {
 	u.workerMB, u.queueMB = r.memoryBounds(a.Admission.Queue)
 	if a.DriverID != "" {
 		d, ok := r.FindDriver(a.DriverID)
-		u.connect = ok && d.Server != nil && !servesOneRun(d)
+		u.connect = ok && d.Workload() == fsm.WorkloadServer && !servesOneRun(d)
 	}
 	return u.advice()
 }
 
 // driverAdvice returns the advice for a cluster-mode driver or a Spark Connect server.
 func (r *Reader) driverAdvice(d *fsm.Driver) string {
-	if d.Workload() == fsm.WorkloadJob || d.Server != nil && d.Server.Key.Kind != fsm.ConnectServer {
+	if d.Workload() == fsm.WorkloadDetachedJob || d.Serves(fsm.HistoryServer) {
 		return ""
 	}
 	failed := d.State == fsm.DriverFailed || d.State == fsm.DriverError
 	workerMB, queueMB := r.memoryBounds(d.Admission.Queue)
 	return memoryUse{MemoryPeaks: d.Peaks.Value(), subject: "the driver", setting: "spark.driver.memory",
 		requestMB: d.HeapMB(), nonHeap: d.NonHeap, workerMB: workerMB, queueMB: queueMB,
-		shortage: shortageOf(nil, d.Exception), connect: d.Server != nil,
+		shortage: shortageOf(nil, d.Exception), connect: d.Workload() == fsm.WorkloadServer,
 		complete: d.State == fsm.DriverFinished || !failed && r.settled(d.Started, d.Ended)}.advice()
 }

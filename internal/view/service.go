@@ -152,7 +152,8 @@ func (s *Service) Label() string { return cmp.Or(s.Name, "(spare)") }
 // driverException returns why a driver ended, if that is known.
 func driverException(d *fsm.Driver) string {
 	switch {
-	case d.Server != nil && d.State == fsm.DriverFinished && d.Server.Withdrawn == fsm.WithdrawnRunEnded:
+	case d.Workload() == fsm.WorkloadServer && d.State == fsm.DriverFinished &&
+		d.Server.Withdrawn == fsm.WithdrawnRunEnded:
 		return history.Withdrawal(d.Server.Withdrawn).Text()
 	case d.Workload() == fsm.WorkloadServer && d.State == fsm.DriverFinished && !d.Ending():
 		return cmp.Or(d.Exception, "it was idle for its timeout")

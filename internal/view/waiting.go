@@ -56,7 +56,7 @@ func (r *Reader) DriverWait(d *fsm.Driver) Wait {
 
 // DriverReason returns why a driver is pending, or is waiting for its Connect server; otherwise "".
 func (r *Reader) DriverReason(d *fsm.Driver) string {
-	if d.Client != nil && d.State == fsm.DriverRunning {
+	if d.Workload() == fsm.WorkloadConnectJob && d.State == fsm.DriverRunning {
 		return r.clientReason(d)
 	}
 	if !d.Waiting() {

@@ -163,7 +163,10 @@ func TestRestoredFilesSurviveACleanup(t *testing.T) {
 			}
 			for _, s := range c.servers[:2] {
 				if cleanup == "during" {
-					fsmtest.Override(&s.deps.Replica).OnReadBarrier = func(context.Context) error { restore(); return nil }
+					fsmtest.Override(&s.deps.Replica).OnReadBarrier = func(context.Context) error {
+						restore()
+						return nil
+					}
 				}
 				s.sweepFiles(t.Context(), time.Now())
 				s.maintain(t.Context(), time.Now())

@@ -48,7 +48,8 @@ func (s *Server) recordEnds(ctx context.Context) {
 	for delay.For(ctx, recordEvery) {
 		_, all, _ := events.Next(ctx) // none when ctx has ended
 		for _, e := range all {
-			if d := e.Driver; d != nil && d.Workload() == fsm.WorkloadJob && d.Ended != 0 && !expired(d, time.Now()) {
+			if d := e.Driver; d != nil && d.Workload() == fsm.WorkloadDetachedJob && d.Ended != 0 &&
+				!expired(d, time.Now()) {
 				_ = s.remember(record{Driver: d}) // maintain tries again, and logs
 			}
 		}
@@ -59,7 +60,7 @@ func (s *Server) maintain(ctx context.Context, now time.Time) {
 	state := s.deps.State()
 	wanted := map[string]*fsm.Driver{} // by folder
 	for d := range state.CompletedDrivers() {
-		if d.Workload() == fsm.WorkloadJob && !expired(d, now) {
+		if d.Workload() == fsm.WorkloadDetachedJob && !expired(d, now) {
 			if err := s.remember(record{Driver: d}); err != nil {
 				s.deps.Log.Warn("end of job not recorded", "driver", d.ID, "error", err)
 			}
@@ -67,7 +68,7 @@ func (s *Server) maintain(ctx context.Context, now time.Time) {
 		}
 	}
 	for d := range state.Drivers() {
-		if d.Workload() == fsm.WorkloadJob {
+		if d.Workload() == fsm.WorkloadDetachedJob {
 			wanted[d.Job.Folder] = d
 			s.repair(ctx, d.Job)
 		}
@@ -101,7 +102,7 @@ func (s *Server) removeOthers(ctx context.Context, wanted map[string]*fsm.Driver
 	}
 	newest := s.deps.State()
 	for _, d := range slices.AppendSeq(slices.Collect(newest.Drivers()), newest.CompletedDrivers()) {
-		if d.Workload() == fsm.WorkloadJob && !expired(d, now) {
+		if d.Workload() == fsm.WorkloadDetachedJob && !expired(d, now) {
 			old = slices.DeleteFunc(old, func(folder string) bool { return folder == d.Job.Folder })
 		}
 	}

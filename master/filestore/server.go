@@ -333,11 +333,11 @@ func (s *Server) driverOf(run *clusterpb.RunCredential) (*fsm.Driver, error) {
 func (s *Server) find(id string) (found record, ok bool) {
 	state := s.deps.State()
 	if d, live := state.Driver(id); live {
-		return record{Driver: d}, d.Workload() == fsm.WorkloadJob
+		return record{Driver: d}, d.Workload() == fsm.WorkloadDetachedJob
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if d, ended := state.CompletedDriver(id); ended && d.Workload() == fsm.WorkloadJob {
+	if d, ended := state.CompletedDriver(id); ended && d.Workload() == fsm.WorkloadDetachedJob {
 		return record{Driver: d, Removed: s.ended[d.Job.Folder].Removed}, true
 	}
 	for _, r := range s.ended {

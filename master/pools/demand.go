@@ -67,7 +67,7 @@ func keepsWorkers(a *fsm.App) bool {
 func appsOfPools(s *fsm.State) map[uint64]*fsm.App {
 	apps := map[uint64]*fsm.App{}
 	add := func(a *fsm.App) {
-		if a.Workload().Stateful() {
+		if a.Workload().RunsSpark() {
 			apps[a.Seq] = a
 		}
 	}

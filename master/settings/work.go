@@ -76,8 +76,8 @@ func (d Deps) ofSchedule(s *fsm.State, sc *fsm.Schedule) (_ work, runs bool) {
 // ofDriver returns the next start of a driver, or of its server. A driver keeps its properties, but it gets the storage
 // directory from its worker, and a Connect job gets the site's defaults with each new server.
 func ofDriver(d *fsm.Driver) (_ work, depends bool) {
-	isServer := d.Server != nil && d.Server.Key.Kind == fsm.ConnectServer && !d.Server.Key.Spare()
-	startsLater := d.Server == nil && (d.Supervise || d.Waiting())
+	isServer := d.Serves(fsm.ConnectServer) && !d.IsSpare()
+	startsLater := d.Workload() != fsm.WorkloadServer && (d.Supervise || d.Waiting())
 	if depends = isServer || startsLater; !depends || d.Ending() {
 		return work{}, false
 	}
@@ -90,7 +90,7 @@ func ofDriver(d *fsm.Driver) (_ work, depends bool) {
 		dependent: &clusterpb.Dependent{Kind: "driver", Id: d.ID, Name: d.AppName, Owner: d.Admission.Principal,
 			Running: d.State == fsm.DriverRunning}}
 	if !isServer {
-		w.Work = jobconf.Work{User: d.Owner, NoSite: d.Client == nil, Properties: properties,
+		w.Work = jobconf.Work{User: d.Owner, NoSite: d.Workload() != fsm.WorkloadConnectJob, Properties: properties,
 			Fixed: jobconf.FixedForDriver(d, properties)}
 		return w, true
 	}

@@ -27,7 +27,7 @@ func (e *Endpoint) admitDriverClaim(ctx context.Context, a *fsm.App) error {
 		d, found = driverOfRun(e.deps.State(), a.DriverID)
 	}
 	switch {
-	case found && d.Owner == a.Owner && d.Workload() != fsm.WorkloadJob:
+	case found && d.Owner == a.Owner && d.Workload() != fsm.WorkloadDetachedJob:
 		return nil
 	case found && a.Owner != "":
 		return refuse("permission denied: %s is not a Spark driver of user %s; remove spark.executorEnv.%s from "+

@@ -75,7 +75,7 @@ func (k Secrets) derive(key []byte, atMS int64, purpose string) []byte {
 // After PermissionDenied it ends: a restored state has other secrets.
 func (k Secrets) DriverOfRun(s *fsm.State, runID string, secret []byte) (*fsm.Driver, error) {
 	code := codes.Unauthenticated
-	if d, ok := s.Driver(runID); ok && d.Workload() == fsm.WorkloadJob && len(secret) > 0 {
+	if d, ok := s.Driver(runID); ok && d.Workload() == fsm.WorkloadDetachedJob && len(secret) > 0 {
 		if hmac.Equal(secret, k.OfDriver(s, d)) {
 			return d, nil
 		}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/job/serverrelay"
 	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/lib/hostport"
@@ -27,7 +28,7 @@ const (
 // relayToGateway opens the relay of a Connect client, which works until stop is called. It does nothing for other
 // drivers.
 func (r *driverRun) relayToGateway() (stop func(), err error) {
-	if r.spec.Client == nil {
+	if r.spec.Workload() != fsm.WorkloadConnectJob {
 		return func() {}, nil
 	}
 	ln, err := r.cfg.Supervisor.Listen(DriverKey(r.spec.RunID)+"/gateway", func() (net.Listener, error) {

@@ -78,6 +78,19 @@ type DriverSpec struct {
 	Job func() detached.Identity
 }
 
+// Workload returns the kind of the driver, as fsm.Driver.Workload does.
+func (s DriverSpec) Workload() fsm.Workload {
+	switch {
+	case s.Job != nil:
+		return fsm.WorkloadDetachedJob
+	case s.Server != nil:
+		return fsm.WorkloadServer
+	case s.Client != nil:
+		return fsm.WorkloadConnectJob
+	}
+	return fsm.WorkloadSpark
+}
+
 // MainClass returns the user's main class: the third argument of Spark's DriverWrapper.
 func (s DriverSpec) MainClass() string {
 	if len(s.Command.Arguments) > 2 {

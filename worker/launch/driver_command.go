@@ -17,7 +17,7 @@ import (
 // keepsThresholds reports whether the short queries of a server count for more than its start. They do not on a Spark
 // Connect server for whose start a user is waiting.
 func keepsThresholds(spec DriverSpec) bool {
-	if spec.Server == nil {
+	if spec.Workload() != fsm.WorkloadServer {
 		return false
 	}
 	command := driverspec.CommandOf(&spec.Command)

@@ -117,14 +117,8 @@ func (r *driverRun) failure(code int) string {
 }
 
 func (r *driverRun) newPreparation() *preparation {
-	s, kind := &r.spec, sparkDriver
-	if s.Job != nil {
-		kind = jobDriver
-	} else if s.Server != nil {
-		kind = server
-	} else if s.Client != nil {
-		kind = connectClient
-	}
+	s := &r.spec
+	kind := driverKinds[s.Workload()]
 	return &preparation{ctx: r.ctx, cfg: &r.cfg.Config, log: r.log, kind: kind, driver: r, name: s.RunID,
 		owner: s.Owner, ownerSecret: s.OwnerSecret, sparkHome: s.SparkHome, memoryMiB: s.MemoryMiB,
 		resources: s.Resources, command: driverspec.Command(s.Command)}

@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/lib/procstat"
@@ -43,7 +44,7 @@ func hasOtherThreads(pid int) bool {
 func (r *driverRun) terminate(p *child) error {
 	grace := r.cfg.killGrace(r.ctx)
 	deadline := time.Now().Add(grace)
-	isScript := r.spec.Client != nil
+	isScript := r.spec.Workload() == fsm.WorkloadConnectJob
 	if !isScript && grace > 0 && driverspec.CommandOf(&r.spec.Command).RunsSparkSubmit() {
 		scripts := signalScripts(p.PID())
 		for slices.ContainsFunc(scripts, procstat.Alive) && time.Until(deadline) > grace/10 {

@@ -239,7 +239,7 @@ func (d *Drivers) exited(spec DriverSpec, end DriverReport, decided bool) {
 	if decided && d.cfg.OnExit != nil {
 		d.cfg.OnExit(end)
 	}
-	if spec.Job != nil && d.cfg.OnJobStopped != nil {
+	if spec.Workload() == fsm.WorkloadDetachedJob && d.cfg.OnJobStopped != nil {
 		d.cfg.OnJobStopped(spec.RunID)
 	}
 }

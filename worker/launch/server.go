@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/internal/job/serverrelay"
 	"github.com/firesteel/firesteel/internal/jvm/jars"
@@ -70,7 +71,7 @@ func prepareServer(p *preparation) error {
 // watchServer reports the port of a server once it accepts connections, and relays to it if necessary,
 // until stop is called. It does nothing for other drivers.
 func (r *driverRun) watchServer(dir string, report func(port int)) (stop func()) {
-	if r.spec.Server == nil {
+	if r.spec.Workload() != fsm.WorkloadServer {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(context.Background())

@@ -48,7 +48,7 @@ func protectWrites(p *preparation) error {
 	if spec.Server != nil && spec.Server.Kind != string(fsm.ConnectServer) {
 		return nil
 	}
-	if spec.Server == nil { // a server learns its user later
+	if spec.Workload() != fsm.WorkloadServer { // a server learns its user later
 		p.offerStreamRecords()
 	}
 	return p.addPlugin(".firesteel-writes.jar", jars.Writes)

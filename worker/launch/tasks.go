@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/job/processtag"
 	"github.com/firesteel/firesteel/rpc/token"
 	"github.com/firesteel/firesteel/spark/auth"
@@ -55,11 +56,13 @@ func (p *preparation) jobCommand() CommandLine {
 }
 
 // jobFailed reports whether an exit code is that of a job that has ended and must not be started again.
-func (r *driverRun) jobFailed(code int) bool { return r.spec.Job != nil && code == detached.ExitFailed }
+func (r *driverRun) jobFailed(code int) bool {
+	return r.spec.Workload() == fsm.WorkloadDetachedJob && code == detached.ExitFailed
+}
 
 // needsNewRun reports whether an exit code is that of a job that another process of this run could not continue.
 func (r *driverRun) needsNewRun(code int) bool {
-	return r.spec.Job != nil && code == detached.ExitSecretRejected
+	return r.spec.Workload() == fsm.WorkloadDetachedJob && code == detached.ExitSecretRejected
 }
 
 // taskEnvironment returns the worker's environment without its secrets, with the variables of the account

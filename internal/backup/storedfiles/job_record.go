@@ -16,6 +16,6 @@ type JobRecord struct {
 
 // ParseJobRecord decodes a record, and reports whether it is valid.
 func ParseJobRecord(data []byte) (r JobRecord, ok bool) {
-	ok = json.Unmarshal(data, &r) == nil && r.Driver != nil && r.Driver.Workload() == fsm.WorkloadJob
+	ok = json.Unmarshal(data, &r) == nil && r.Driver != nil && r.Driver.Workload() == fsm.WorkloadDetachedJob
 	return r, ok
 }

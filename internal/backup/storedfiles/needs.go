@@ -68,7 +68,7 @@ func Needs(s *fsm.State, recorded []*fsm.Driver, now time.Time) []Need {
 		}
 	}
 	addJob := func(d *fsm.Driver, displaced bool) {
-		if d.Workload() != fsm.WorkloadJob || JobExpired(d, now) {
+		if d.Workload() != fsm.WorkloadDetachedJob || JobExpired(d, now) {
 			return
 		}
 		need := Need{Key: Key{JobFolder: d.Job.Folder}, Work: []Work{{Driver: d.ID}}, Job: d.Job, Displaced: displaced}

@@ -74,7 +74,7 @@ func Of(s *fsm.State, site jobconf.Site, r Record) (found []Dependent) {
 		}
 	}
 	for d := range s.Drivers() {
-		if !isSpare(d) {
+		if !d.IsSpare() {
 			add(Dependent{Driver: d, Owner: d.Admission.Principal}, usesOf(s, d.Admission, GetsAllCatalogs(d)))
 		}
 	}
@@ -86,13 +86,10 @@ func Of(s *fsm.State, site jobconf.Site, r Record) (found []Dependent) {
 	return found
 }
 
-func isSpare(d *fsm.Driver) bool { return d.Server != nil && d.Server.Key.Spare() }
-
 // GetsAllCatalogs reports whether a driver is launched with every catalog of its owner. A classic application can
 // select one in its code, and a History Server reads from any.
 func GetsAllCatalogs(d *fsm.Driver) bool {
-	connectServer := d.Server != nil && d.Server.Key.Kind == fsm.ConnectServer
-	return !connectServer && d.Client == nil && d.Job == nil
+	return d.Workload().RunsSpark() && !d.Serves(fsm.ConnectServer)
 }
 
 // uses has the records that one piece of work relies on, and for each whether that is certain.

@@ -11,7 +11,7 @@ import (
 // Outdated names what has been changed or removed since the start of a running driver, which keeps the earlier
 // version. For example: "catalog sales", "secret etl/token" and "libraries".
 func Outdated(s *fsm.State, d *fsm.Driver) (names []string) {
-	if d.State != fsm.DriverRunning || isSpare(d) {
+	if d.State != fsm.DriverRunning || d.IsSpare() {
 		return nil
 	}
 	if CatalogChanged(s, d) {

@@ -71,7 +71,7 @@ func (o *Observer) ask(ctx context.Context, r request) {
 		d.load, d.loadAt, d.failures = load, d.askedAt, 0
 		return
 	}
-	if d.failures++; d.failures == maxFailures && ctx.Err() == nil && r.app.Workload().Stateful() {
+	if d.failures++; d.failures == maxFailures && ctx.Err() == nil && r.app.Workload().RunsSpark() {
 		o.deps.Log.Info("driver cannot be asked for jobs", "app", r.app.ID, "error", err)
 	}
 	if d.failures >= maxFailures {

@@ -26,7 +26,7 @@ func (r *Releases) Handle(ev fsm.Event) {
 	if ev.Driver == nil {
 		return
 	}
-	if ev.Driver.Client != nil || ev.Driver.Server != nil {
+	if ev.Driver.Workload() == fsm.WorkloadConnectJob || ev.Driver.Workload() == fsm.WorkloadServer {
 		mailbox.Signal(r.wake)
 	}
 }

@@ -62,7 +62,7 @@ func (p *Spares) placeable(s *fsm.State) (cores int) {
 		}
 	}
 	for _, placed := range plan.Drivers {
-		if d, ok := s.Driver(placed.DriverID); ok && (d.Workload() != fsm.WorkloadServer || !d.Server.Key.Spare()) {
+		if d, ok := s.Driver(placed.DriverID); ok && !d.IsSpare() {
 			cores += max(d.Cores, 1)
 		}
 	}

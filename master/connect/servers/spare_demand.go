@@ -182,7 +182,7 @@ func hasBeenServed(s *fsm.State, sc *fsm.Schedule, due time.Time) bool {
 	for _, run := range sc.Runs {
 		if run.Due == due.UnixMilli() && run.Requested == 0 {
 			d, live := s.Driver(run.DriverID())
-			return !live || d.Client == nil || d.Client.ServerID != ""
+			return !live || d.Workload() != fsm.WorkloadConnectJob || d.Client.ServerID != ""
 		}
 	}
 	return false

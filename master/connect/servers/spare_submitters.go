@@ -38,7 +38,7 @@ func (p *Spares) noteRetainedJobs(s *fsm.State) {
 		completed[d.ID] = d
 	}
 	for _, run := range completed {
-		if run.Client != nil && completed[run.Client.ServerID] != nil {
+		if run.Workload() == fsm.WorkloadConnectJob && completed[run.Client.ServerID] != nil {
 			p.noteJob(run, completed[run.Client.ServerID])
 		}
 	}

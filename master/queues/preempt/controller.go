@@ -207,7 +207,7 @@ func (c *Controller) skipUselessGrace(s *fsm.State, claims []fsm.Claim) {
 			// An executor counts as busy for a while after its last task, but its server knows better.
 			idle := known && !r.Busy || s.OfIdleServer(a)
 			claim.Victims[i].Kill = idle &&
-				(!a.Workload().Stateful() || known && !r.Used || taken[v.AppID] >= a.Running)
+				(!a.Workload().RunsSpark() || known && !r.Used || taken[v.AppID] >= a.Running)
 		}
 	}
 }

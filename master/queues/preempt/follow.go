@@ -145,7 +145,7 @@ func (c *Controller) followWorker(s *fsm.State, w *fsm.Worker, spared func(*fsm.
 // mayHaveTasks reports whether it is worth waiting for a spared executor. A task array releases it after its tasks.
 // A stock Spark Worker does not report tasks.
 func (c *Controller) mayHaveTasks(s *fsm.State, w *fsm.Worker, e *fsm.Executor) bool {
-	if a, _ := s.App(e.AppID); !a.Workload().Stateful() {
+	if a, _ := s.App(e.AppID); !a.Workload().RunsSpark() {
 		return true
 	}
 	if w.Kind == fsm.WorkerJVM || c.due(e.Preemption.At, maxSparing, time.Now()) {

@@ -100,7 +100,7 @@ func (c *Controller) withKnownVictims(s *fsm.State, claims []fsm.Claim) (known [
 		for _, v := range claim.Victims {
 			a, _ := s.App(v.AppID)
 			e, _ := s.Executor(a, v.ID)
-			if e.State == fsm.ExecutorRunning && a.Workload().Stateful() && !c.knowsLoss(s, e, e.Launched) {
+			if e.State == fsm.ExecutorRunning && a.Workload().RunsSpark() && !c.knowsLoss(s, e, e.Launched) {
 				isKnown = false
 			}
 		}

@@ -30,7 +30,7 @@ func checkSize(limits config.SubmissionLimits, c fsm.Submission) error {
 	switch c := c.(type) {
 	case *fsm.SubmitDriver:
 		total = len(c.Driver.Description)
-		if c.Driver.Workload() == fsm.WorkloadJob { // it has no description
+		if c.Driver.Workload() == fsm.WorkloadDetachedJob { // it has no description
 			total = len(c.Driver.AppName) + len(c.Driver.User)
 			largest.add("the name", len(c.Driver.AppName))
 		}

@@ -111,7 +111,8 @@ func (v *view) killApp(a *fsm.App) *question {
 		Cancel: "Keep it running", Do: "Kill the application", Command: "clusterctl app kill " + a.ID}
 	q.Points = []string{"This stops " + layout.Plural(live, "executor") + " and frees " +
 		layout.Plural(a.Cores, "core") + ".", "Output that it has not written yet is lost."}
-	if d, ok := v.state.Driver(a.DriverID); ok && a.DriverID != "" && d.Supervise && d.Workload() != fsm.WorkloadJob {
+	if d, ok := v.state.Driver(a.DriverID); ok && a.DriverID != "" && d.Supervise &&
+		d.Workload() != fsm.WorkloadDetachedJob {
 		q.Points = append(q.Points, "Its driver is supervised and restarts the application if it exits with an "+
 			"error. To stop both, kill the driver.")
 	}

@@ -34,7 +34,7 @@ func driver(v *view) page {
 		t.List, t.ListURL = "Servers", v.Root+"servers/"
 	}
 	server, hasUI := d, kind == views.KindServer
-	if d.Client != nil {
+	if d.Workload() == fsm.WorkloadConnectJob {
 		server, hasUI = v.read.FindDriver(d.Client.ServerID)
 	}
 	if hasUI {
@@ -132,7 +132,7 @@ func (v *view) driverNote(d *fsm.Driver) note {
 		}
 	case d.KillRequested && !d.State.Ends():
 		n.add(strings.TrimSpace("Kill requested "+asked(d.KilledBy))+".", "Its worker has not confirmed it yet.")
-	case d.Client != nil && !d.State.Ends():
+	case d.Workload() == fsm.WorkloadConnectJob && !d.State.Ends():
 		for _, x := range v.explanations(d.ID) {
 			n.Paragraphs = append(n.Paragraphs,
 				paragraph{"Its server is waiting.", slices.Concat(v.why(&x), v.toDo(&x))})

@@ -30,7 +30,7 @@ type failedTaskRow struct {
 func (v *view) failedTasks(d *fsm.Driver) part {
 	list := &failedTaskList{}
 	section := part{"failed-tasks", "failed-tasks", list}
-	isJob := d != nil && d.Workload() == fsm.WorkloadJob
+	isJob := d != nil && d.Workload() == fsm.WorkloadDetachedJob
 	if !isJob || v.server.cfg.Jobs == nil || len(d.Job.Journal) == 0 || !v.read.MayReadDriver(d) {
 		return section
 	}

@@ -85,7 +85,7 @@ func (v *view) liveWork(all views.Work) (tables []part, empty bool) {
 	})
 	var jobs, others []*fsm.Driver
 	for _, d := range drivers {
-		if d.Client != nil {
+		if d.Workload() == fsm.WorkloadConnectJob {
 			jobs = append(jobs, d)
 		} else {
 			others = append(others, d)

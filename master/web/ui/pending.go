@@ -77,7 +77,7 @@ func (v *view) waitingDriver(r *waitRow, d *fsm.Driver) {
 
 // requested returns what the submitter of a driver has requested. The driver of a detached job is not the user's.
 func requested(d *fsm.Driver) string {
-	if d.Workload() == fsm.WorkloadJob {
+	if d.Workload() == fsm.WorkloadDetachedJob {
 		task := d.Requirements()[0]
 		return asks(task.Cores, task.HeapMB+task.NonHeapMB, task.Resources) + " per task"
 	}

@@ -56,7 +56,7 @@ func (r *PeakRecorder) Put(workerID string, m *clusterpb.WorkerUsage) {
 	}
 	for _, u := range m.GetDrivers() {
 		d, ok := s.Driver(u.GetRunId())
-		if ok && d.WorkerID == workerID && d.State == fsm.DriverRunning && d.Workload() != fsm.WorkloadJob {
+		if ok && d.WorkerID == workerID && d.State == fsm.DriverRunning && d.Workload().HasPeaks() {
 			r.raise(fsm.ProcessPeaks{DriverID: d.ID}, d.Peaks, peaksOf(u.GetUsage()))
 		}
 	}
