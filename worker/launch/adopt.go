@@ -97,6 +97,27 @@ type driverNote struct {
 	UserJar *string
 }
 
+// driverNote returns the results of the steps that every driver's note has.
+func (p *preparation) driverNote() driverNote {
+	return driverNote{SparkHome: p.sparkHome, Scratch: p.localDirs, View: p.view, UserJar: &p.userJar}
+}
+
+// restore gives an adopted driver the results of the steps that an earlier agent has run.
+func (p *preparation) restore(note processNote) {
+	p.runAs = note.Account
+	p.dir = note.Dir
+	p.heap = note.Plan
+	p.logs = note.Logs
+	p.sparkHome = note.Driver.SparkHome
+	p.installationID = note.Driver.Installation
+	p.localDirs = note.Driver.Scratch
+	p.view = note.Driver.View
+	p.command.Environment = note.Driver.JobEnv
+	if note.Driver.UserJar != nil {
+		p.userJar = *note.Driver.UserJar
+	}
+}
+
 // adopt returns the process that an earlier agent has started for an executor or driver, or nil.
 func (c *Config) adopt(key string, log *slog.Logger) *child {
 	var note processNote

@@ -42,7 +42,7 @@ func TestExitedProcessIsNotSignaled(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(ErrLeaseExpired)
-	r := &driverRun{ctx: ctx, log: workertest.Silent()}
+	r := &driverRun{driverInput: driverInput{log: workertest.Silent()}, ctx: ctx}
 	r.waitOrKill(&child{Handle: &unnoticed{pid: cmd.Process.Pid, exited: make(chan struct{})}})
 	if r.signaled {
 		t.Error("a zombie counts as signaled")

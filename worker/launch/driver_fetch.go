@@ -38,6 +38,6 @@ func fetchApplication(p *preparation) (err error) {
 func (p *preparation) fetch(url, dir string) (path string, err error) {
 	ctx := fetch.WithRun(auth.ForUser(p.ctx, p.owner), p.name)
 	ctx = fetch.WithSecrets(ctx, p.driver.spec.Secrets)
-	ctx = fetch.WithHome(ctx, func() (fetch.Home, error) { return p.driver.fetchHome(p.runAs) })
+	ctx = fetch.WithHome(ctx, p.fetchHome)
 	return p.driver.cfg.Fetch(ctx, url, dir, p.command.Properties())
 }

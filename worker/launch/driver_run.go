@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -23,10 +22,8 @@ import (
 
 // driverRun takes one run of a driver from its launch to its end (Spark: DriverRunner).
 type driverRun struct {
-	spec DriverSpec
-	cfg  *DriversConfig
-	log  *slog.Logger
-	ctx  context.Context // ends when the driver has to; its cause is the reason
+	driverInput
+	ctx context.Context // ends when the driver has to; its cause is the reason
 
 	adopted *child // the process that an earlier agent has started; nil if there is none
 
@@ -38,12 +35,10 @@ type driverRun struct {
 	// outage is set if the process has exited before the application began, see setupOutage.
 	outage error
 	// signaled is set once the driver's process or its script has been sent SIGTERM, by any agent.
-	signaled     bool
-	restarts     int    // in this run, by any agent
-	gatewayRelay string // host:port that a Connect client dials
+	signaled bool
+	restarts int // in this run, by any agent
 	// clientHandler serves the gateways on clientPort. It is nil unless the driver is a Connect client.
 	clientHandler *clientHandler
-	clientPort    int
 	libraries     homeLibraries // at the start of the process
 	// dirUnused is set if this agent has created the run's directory, and no application has run in it.
 	dirUnused bool
@@ -53,8 +48,6 @@ type driverRun struct {
 	setServerPort func(port int)
 	// noteRestart reports that a supervised driver has failed, and is restarted in place.
 	noteRestart func(reason string)
-	// amendReport changes the report of the run, and sends it if change returns true.
-	amendReport func(change func(*DriverReport) bool)
 }
 
 // Supervision of a driver (DriverRunner.runCommandWithRetry).
@@ -119,7 +112,7 @@ func (r *driverRun) failure(code int) string {
 func (r *driverRun) newPreparation() *preparation {
 	s := &r.spec
 	kind := driverKinds[s.Workload()]
-	return &preparation{ctx: r.ctx, cfg: &r.cfg.Config, log: r.log, kind: kind, driver: r, name: s.RunID,
+	return &preparation{ctx: r.ctx, cfg: &r.cfg.Config, log: r.log, kind: kind, driver: &r.driverInput, name: s.RunID,
 		owner: s.Owner, ownerSecret: s.OwnerSecret, sparkHome: s.SparkHome, memoryMiB: s.MemoryMiB,
 		resources: s.Resources, command: driverspec.Command(s.Command)}
 }
@@ -153,15 +146,9 @@ func (r *driverRun) prepareAndRun() (code int, err error) {
 // resume is prepare for a driver that has an adopted process. The first call of runOnce waits for that.
 func (r *driverRun) resume() (runOnce func() (code int, err error)) {
 	note := r.adopted.note
-	r.prep.runAs, r.prep.dir, r.prep.localDirs = note.Account, note.Dir, note.Driver.Scratch
-	r.prep.command.Environment, r.prep.view, r.prep.heap = note.Driver.JobEnv, note.Driver.View, note.Plan
-	r.prep.installationID, r.prep.sparkHome, r.prep.logs = note.Driver.Installation, note.Driver.SparkHome, note.Logs
+	r.prep.restore(note)
 	r.libraries = note.Driver.Libraries
-	if note.Driver.UserJar != nil {
-		r.prep.userJar = *note.Driver.UserJar
-	} else {
-		r.adopted.isOlderDriver = true
-	}
+	r.adopted.isOlderDriver = note.Driver.UserJar == nil
 	r.prep.holdJobDir()
 	line := note.Driver.Line
 	line.wrapper = note.Driver.Limits
@@ -254,8 +241,8 @@ func (r *driverRun) runProcess(line CommandLine) (code int, err error) {
 	}
 	dir, runAs := r.prep.dir, r.prep.runAs
 	line = r.withCurrentMasters(line)
-	note := driverNote{SparkHome: r.prep.sparkHome, Scratch: r.prep.localDirs, View: r.prep.view,
-		Libraries: r.libraries, UserJar: &r.prep.userJar}
+	note := r.prep.driverNote()
+	note.Libraries = r.libraries
 	if r.prep.kind == jobDriver {
 		line, note.JobEnv = r.prep.jobCommand(), r.prep.command.Environment
 	} else if r.spec.Supervise {

@@ -15,33 +15,35 @@ import (
 
 // fetchHome returns the driver's Spark home for fetching its jar. Java, class path and environment are
 // those of a command without the submitter's options and variables.
-func (r *driverRun) fetchHome(runAs *account.Account) (fetch.Home, error) {
-	cfg := r.cfg.commandConfig("", "", runAs).throughLink(r.prep.home.Dir, r.spec.SparkHome)
+func (p *preparation) fetchHome() (fetch.Home, error) {
+	d := p.driver
+	runAs := p.runAs
+	cfg := d.cfg.commandConfig("", "", runAs).throughLink(p.home.Dir, d.spec.SparkHome)
 	cfg.TLSPasswords = nil
-	line, err := JVM{SparkHome: r.spec.SparkHome, MemoryMiB: fetch.HadoopHeapMiB}.CommandLine(cfg)
+	line, err := JVM{SparkHome: d.spec.SparkHome, MemoryMiB: fetch.HadoopHeapMiB}.CommandLine(cfg)
 	if err != nil {
 		return fetch.Home{}, err
 	}
 	java := line.Args[:line.Main]
 	at := slices.Index(java, "-cp")
-	limits := launchRequest{name: r.spec.RunID + "-fetch", heapMiB: max(r.spec.MemoryMiB, fetch.HadoopHeapMiB)}
+	limits := launchRequest{name: d.spec.RunID + "-fetch", heapMiB: max(d.spec.MemoryMiB, fetch.HadoopHeapMiB)}
 	return fetch.Home{
-		Dir: r.spec.SparkHome, Env: config.EnvOf(line.Env), WorkDir: r.cfg.WorkDir,
-		Java:      slices.Concat(java[:at], java[at+2:], r.spec.ModuleOptions),
+		Dir: d.spec.SparkHome, Env: config.EnvOf(line.Env), WorkDir: d.cfg.WorkDir,
+		Java:      slices.Concat(java[:at], java[at+2:], d.spec.ModuleOptions),
 		ClassPath: filepath.SplitList(java[at+1]),
 		Start: func(cmd *exec.Cmd, private bool) (func() string, error) {
 			line.Args = cmd.Args
 			cmd.Path, cmd.Args = line.Exec()
 			cmd.SysProcAttr = &syscall.SysProcAttr{Credential: fetchCredential(runAs, private)}
 			var outOfMemory string
-			p, err := r.cfg.helperStart(limits, func(reason string) { outOfMemory = reason })(cmd)
+			p, err := d.cfg.helperStart(limits, func(reason string) { outOfMemory = reason })(cmd)
 			if err != nil {
 				return nil, err
 			}
-			r.log.Info("fetching with Hadoop", "pid", p.PID(), "spark_home", r.spec.SparkHome)
+			d.log.Info("fetching with Hadoop", "pid", p.PID(), "spark_home", d.spec.SparkHome)
 			return func() string {
 				if err := p.Terminate(0); err != nil {
-					r.log.Warn("Hadoop JVM not cleaned up", "error", err)
+					d.log.Warn("Hadoop JVM not cleaned up", "error", err)
 				}
 				return cmp.Or(outOfMemory, fmt.Sprintf("exit code %d", p.ExitCode()))
 			}, nil

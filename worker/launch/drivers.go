@@ -192,7 +192,8 @@ func (d *Drivers) otherRuns(spec DriverSpec) (earlier []*driverEntry, superseded
 
 func (d *Drivers) run(ent *driverEntry, adopted *child, signaled bool) {
 	spec := ent.info.Spec
-	r := &driverRun{spec: spec, cfg: &d.cfg, ctx: ent.ctx, log: d.log.With("driver", spec.ID, "run", spec.RunID)}
+	input := driverInput{spec: spec, cfg: &d.cfg, log: d.log.With("driver", spec.ID, "run", spec.RunID)}
+	r := &driverRun{driverInput: input, ctx: ent.ctx}
 	r.setProcess = func(p *child) {
 		d.setScratchDirs(ent, r.prep.localDirs)
 		d.setProcess(ent, p)

@@ -326,8 +326,9 @@ func TestBackOff(t *testing.T) {
 		var last time.Time
 		runs := []time.Duration{0, 0, 0, 0, 0, 6 * time.Second, 0, 0}
 		ctx, cancel := context.WithCancelCause(t.Context())
-		r := &driverRun{spec: DriverSpec{Supervise: true}, cfg: &DriversConfig{MaxBackOff: 8 * time.Second},
-			log: workertest.Silent(), ctx: ctx, noteRestart: func(string) {}}
+		r := &driverRun{driverInput: driverInput{spec: DriverSpec{Supervise: true},
+			cfg: &DriversConfig{MaxBackOff: 8 * time.Second}, log: workertest.Silent()}, ctx: ctx,
+			noteRestart: func(string) {}}
 		runOnce := func() (int, error) {
 			if !last.IsZero() {
 				waits = append(waits, time.Since(last))

@@ -39,8 +39,9 @@ func (r *executorRun) newPreparation() *preparation {
 	if s.Tasks != nil {
 		kind = taskExecutor
 	}
-	return &preparation{ctx: r.entry.ctx, cfg: &r.cfg.Config, log: r.log, kind: kind, executor: r,
-		name: s.Key().String(), owner: s.Owner, ownerSecret: s.OwnerSecret, sparkHome: s.SparkHome,
+	return &preparation{ctx: r.entry.ctx, cfg: &r.cfg.Config, log: r.log, kind: kind,
+		executor: &executorInput{spec: s, scratch: r.scratch},
+		name:     s.Key().String(), owner: s.Owner, ownerSecret: s.OwnerSecret, sparkHome: s.SparkHome,
 		memoryMiB: s.MemoryMiB, resources: s.Resources, command: driverspec.Command(s.Command)}
 }
 

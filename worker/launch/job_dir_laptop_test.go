@@ -249,7 +249,6 @@ func (c *scriptCluster) prepare(run int, packed packedProject) (*preparation, er
 	})
 	spec := c.spec(run, packed)
 	p := preparationOf(c.t, spec, f.cfg, filepath.Join(f.work, spec.RunID))
-	p.driver.prep = p
 	p.driver.amendReport = func(change func(*DriverReport) bool) {
 		var report DriverReport
 		change(&report)

@@ -9,7 +9,7 @@ import (
 
 func TestLogRollingOfAnApplication(t *testing.T) {
 	cfg := &Config{Logs: config.LogRolling{MaxSize: 1 << 20, MaxRetainedFiles: 7}}
-	driver, executor := &preparation{cfg: cfg, driver: &driverRun{}}, &preparation{cfg: cfg}
+	driver, executor := &preparation{cfg: cfg, driver: &driverInput{}}, &preparation{cfg: cfg}
 	driver.command.Set(logRollingPrefix+"strategy", "size")
 	driver.command.Set(logRollingPrefix+"maxSize", "200000")
 	want := config.LogRolling{Strategy: config.RollBySize, MaxSize: 200000, MaxRetainedFiles: 7}

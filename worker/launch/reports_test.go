@@ -47,8 +47,8 @@ func TestLeaderGetsEachFactOfAReport(t *testing.T) {
 func TestReaperLeavesAnExtendedRunItsGracePeriod(t *testing.T) {
 	t.Parallel()
 	const untilDue, grace = 10 * time.Hour, time.Hour
-	r := &driverRun{cfg: &DriversConfig{Config: Config{KillGrace: grace}},
-		spec: DriverSpec{Extension: lease.Extension{Until: time.Now().Add(untilDue), Max: 20 * time.Hour}}}
+	r := &driverRun{driverInput: driverInput{cfg: &DriversConfig{Config: Config{KillGrace: grace}},
+		spec: DriverSpec{Extension: lease.Extension{Until: time.Now().Add(untilDue), Max: 20 * time.Hour}}}}
 	e := r.reaperExtension()
 	if left := time.Duration(e.Until - reaper.Now()).Round(time.Hour); left != untilDue+grace || e.Max != 20*time.Hour {
 		t.Errorf("the reaper kills in %v, after at most %v; want 11h and 20h", left, e.Max)

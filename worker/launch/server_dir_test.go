@@ -25,7 +25,6 @@ func prepareInServerDir(t *testing.T, root, run, script string, change func(*pre
 	spec.UserDir, spec.ServerDir = "users/ana", serverDir
 	spec.HasJobDir, spec.HasJobBase = true, true
 	p := preparationOf(t, spec, f.cfg, filepath.Join(f.work, run))
-	p.driver.prep = p
 	scope.Must(t, os.Mkdir(p.dir, 0o700))
 	t.Cleanup(p.cleanUp) // until then, the driver holds its lock
 	if change != nil {

@@ -13,7 +13,8 @@ import (
 
 // preparationOf returns a driver that is ready for its steps.
 func preparationOf(t *testing.T, spec DriverSpec, cfg DriversConfig, dir string) *preparation {
-	p := (&driverRun{ctx: t.Context(), spec: spec, cfg: &cfg, log: workertest.Silent()}).newPreparation()
+	p := (&driverRun{driverInput: driverInput{spec: spec, cfg: &cfg, log: workertest.Silent()},
+		ctx: t.Context()}).newPreparation()
 	p.dir = dir
 	return p
 }

@@ -1,4 +1,4 @@
-package poolfile
+package poolfile_test
 
 import (
 	"reflect"
@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/files/poolfile"
 	"github.com/firesteel/firesteel/master/pools"
 	"github.com/firesteel/firesteel/spark/releases"
 )
@@ -21,7 +22,7 @@ const sample = `pools:
 var checkProvider = pools.Programs{Dir: "/nonexistent"}.Check
 
 func TestFileIsReadAsTypedAndExported(t *testing.T) {
-	want, err := Parse([]byte(sample), checkProvider)
+	want, err := poolfile.Parse([]byte(sample), checkProvider)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,12 +38,12 @@ func TestFileIsReadAsTypedAndExported(t *testing.T) {
 		!slices.Contains(p.Worker.Releases, releases.Label(table.Build(), "3.5.9")) {
 		t.Fatalf("read %+v", p)
 	}
-	for _, text := range []string{Format(want), "\ufeff" + strings.ReplaceAll(sample, "\n", "\r\n")} {
-		if got, err := Parse([]byte(text), checkProvider); err != nil || !reflect.DeepEqual(got, want) {
+	for _, text := range []string{poolfile.Format(want), "\ufeff" + strings.ReplaceAll(sample, "\n", "\r\n")} {
+		if got, err := poolfile.Parse([]byte(text), checkProvider); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%q is read as %+v, %v", text, got, err)
 		}
 	}
-	if none, err := Parse([]byte(Format(nil)), checkProvider); err != nil || len(none) > 0 {
+	if none, err := poolfile.Parse([]byte(poolfile.Format(nil)), checkProvider); err != nil || len(none) > 0 {
 		t.Errorf("no pools are read as %+v, %v", none, err)
 	}
 }
@@ -77,7 +78,7 @@ func TestInvalidFileHasLineAndCause(t *testing.T) {
 		{sample, "{}", `line 1: the file lists no "pools"`},
 		{sample, "", "line 1: the file is empty"},
 	} {
-		pools, err := Parse([]byte(strings.Replace(sample, c[0], c[1], 1)), checkProvider)
+		pools, err := poolfile.Parse([]byte(strings.Replace(sample, c[0], c[1], 1)), checkProvider)
 		if err == nil || !strings.HasPrefix(err.Error(), c[2]) || pools != nil {
 			t.Errorf("with %q: %v, want %s", c[1], err, c[2])
 		}
@@ -96,7 +97,7 @@ func TestOptionsBecomeOneLine(t *testing.T) {
 		{"partition", `" batch "`, "batch"},
 	} {
 		file := sample[:strings.Index(sample, "options:")] + "options:\n      " + c[0] + ": " + c[1]
-		got, err := Parse([]byte(file), func(string, map[string]string) (string, error) { return "", nil })
+		got, err := poolfile.Parse([]byte(file), func(string, map[string]string) (string, error) { return "", nil })
 		if err != nil || got[0].Options[c[0]] != c[2] {
 			t.Errorf("%s: %s is read as %+v, %v", c[0], c[1], got, err)
 		}
@@ -104,7 +105,7 @@ func TestOptionsBecomeOneLine(t *testing.T) {
 }
 
 func TestEscapesOfJSON(t *testing.T) {
-	got, err := Parse([]byte(`{"pools": [{"name": "a", "provider": "slurm", "max": 1,
+	got, err := poolfile.Parse([]byte(`{"pools": [{"name": "a", "provider": "slurm", "max": 1,
 		"worker": {"cores": 1, "memory": "1g", "gpus": 0}, "options": {"dir": "\/a\\/\ud83d\ude00\u00e9"}}]}`),
 		checkProvider)
 	if err != nil || got[0].Options["dir"] != `/a\/😀é` {
@@ -114,9 +115,10 @@ func TestEscapesOfJSON(t *testing.T) {
 
 func TestQueueTimeoutIsExportedOnlyIfSet(t *testing.T) {
 	for line, want := range map[string]int64{"": 0, "    queueTimeout: 2h\n": 7_200_000} {
-		got, err := Parse([]byte(sample+line), checkProvider)
-		if err != nil || got[0].QueueTimeoutMS != want || !strings.HasSuffix(Format(got), "startTimeout: 10m\n"+line) {
-			t.Errorf("%q is exported as %s, %v", line, Format(got), err)
+		got, err := poolfile.Parse([]byte(sample+line), checkProvider)
+		if err != nil || got[0].QueueTimeoutMS != want ||
+			!strings.HasSuffix(poolfile.Format(got), "startTimeout: 10m\n"+line) {
+			t.Errorf("%q is exported as %s, %v", line, poolfile.Format(got), err)
 		}
 	}
 }
@@ -138,8 +140,8 @@ func TestWarnings(t *testing.T) {
 		{"04:00:00", "0-2", ""},
 	} {
 		file := []byte(strings.Replace(sample, c[0], c[1], 1))
-		_, err := Parse(file, checkProvider)
-		got := strings.Join(Warnings(file, pools.OptionWarnings), "\n")
+		_, err := poolfile.Parse(file, checkProvider)
+		got := strings.Join(poolfile.Warnings(file, pools.OptionWarnings), "\n")
 		if err != nil || !strings.HasPrefix(got, c[2]) || c[2] == "" && got != "" {
 			t.Errorf("with %q: %q, %v, want %s", c[1], got, err, c[2])
 		}
@@ -151,13 +153,14 @@ func FuzzParse(f *testing.F) {
 	f.Add([]byte(strings.Replace(sample, "qos: no", "patch: {a: [1, {b: ~}]}", 1)))
 	f.Add([]byte(strings.Repeat("[", 1_000_000)))
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		want, err := Parse(raw, checkProvider)
+		want, err := poolfile.Parse(raw, checkProvider)
 		if err != nil {
 			return
 		}
-		Warnings(raw, pools.OptionWarnings)
-		if got, err := Parse([]byte(Format(want)), checkProvider); err != nil || Format(got) != Format(want) {
-			t.Errorf("%q is exported as %q, and read again as %+v, %v", raw, Format(want), got, err)
+		poolfile.Warnings(raw, pools.OptionWarnings)
+		if got, err := poolfile.Parse([]byte(poolfile.Format(want)), checkProvider); err != nil ||
+			poolfile.Format(got) != poolfile.Format(want) {
+			t.Errorf("%q is exported as %q, and read again as %+v, %v", raw, poolfile.Format(want), got, err)
 		}
 	})
 }
