@@ -9,6 +9,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/join"
 	"github.com/firesteel/firesteel/master/admin"
 	"github.com/firesteel/firesteel/master/certificates"
@@ -41,7 +42,7 @@ func (m *Master) checkAccessSettings() error {
 			"sign-on needs a cluster with certificates (clusterd init): %w", config.ErrInvalid)
 	}
 	if m.cfg.Spark.ACLs.Enabled { // programs may share the file, so it is no error
-		m.log.Warn("ACLs not enforced, the cluster has no authentication", "setting", "spark.acls.enable",
+		m.log.Warn("ACLs not enforced, the cluster has no authentication", "setting", appconf.ACLsEnableKey,
 			"hint", "create the cluster with clusterd init")
 	}
 	return nil

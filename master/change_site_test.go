@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/files/schedulefile"
 	"github.com/firesteel/firesteel/internal/job/dependents"
-	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/teamcatalog"
 	"github.com/firesteel/firesteel/master/connect/servers"
 	"github.com/firesteel/firesteel/master/submission/admission"
@@ -278,7 +278,7 @@ func (c *changeSite) createSchedules() {
 		Schedules: []*pb.ScheduleDefinition{
 			{Name: "classic", Cron: leapDay, Notify: []string{"chat"}, Driver: c.request("spark.app.name", "classic")},
 			{Name: "connect", Cron: leapDay, Notify: []string{"chat"},
-				Driver: c.request(driverspec.ConnectClientKey, "default")},
+				Driver: c.request(appconf.ConnectClientKey, "default")},
 		}}))
 }
 

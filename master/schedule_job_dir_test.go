@@ -5,7 +5,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
-	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	pb "github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
 )
@@ -24,7 +24,7 @@ func TestUpdateWithoutAuthenticationKeepsTheDirectoryOfASchedule(t *testing.T) {
 			ctx := history.WithOrigin(t.Context(), &history.Origin{User: put.user, Via: history.ViaClusterctl})
 			_, err := pb.NewSchedulesClient(conn).PutSchedules(ctx, &pb.PutSchedulesRequest{Replace: true,
 				Schedules: []*pb.ScheduleDefinition{{Name: name, Cron: put.cron, Driver: &pb.SubmitDriverRequest{
-					AppResource: "file:/etl.py", Properties: map[string]string{driverspec.ProjectKey: project}}}}})
+					AppResource: "file:/etl.py", Properties: map[string]string{appconf.PythonProjectKey: project}}}}})
 			scope.Must(t, err)
 		}
 		if sc, _ := m.state().Schedule(fsm.ScheduleKey{Name: name}); sc.Admission.Principal != want {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/javaser"
@@ -39,7 +40,7 @@ func wantZone(t *testing.T, m *Master, zone string) {
 func TestHTTPSubmissionKeepsTheSitesJars(t *testing.T) {
 	t.Parallel()
 	m := openOne(t)
-	storeSettings(t, m, map[string]string{driverspec.JarsKey: "file:/site.jar"})
+	storeSettings(t, m, map[string]string{appconf.JarsKey: "file:/site.jar"})
 	c := apiCaller{T: t, url: m.WebURL()}
 	id := apiResult[struct{ Driver string }](c, "POST /v1/drivers", apiSubmission("etl")).Driver
 	d, _ := m.state().Driver(id)
@@ -48,7 +49,7 @@ func TestHTTPSubmissionKeepsTheSitesJars(t *testing.T) {
 		t.Fatal(err)
 	}
 	const want = "file:/site.jar,file:/x/app.jar"
-	if got := driverspec.CommandOf(&description.Command).Get(driverspec.JarsKey); got != want {
+	if got := driverspec.CommandOf(&description.Command).Get(appconf.JarsKey); got != want {
 		t.Errorf("jars = %q, want %q", got, want)
 	}
 }

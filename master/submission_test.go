@@ -16,6 +16,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/master/peers"
 	"github.com/firesteel/firesteel/master/submission/rest"
 	"github.com/firesteel/firesteel/master/submission/rest/contract"
@@ -331,7 +332,7 @@ func TestWhatIsKeptOfADriver(t *testing.T) {
 		if opts := desc.Command.JavaOpts; !slices.Contains(opts, "-Dspark.master="+url) {
 			t.Errorf("options %q without spark.master=%s", opts, url)
 		}
-		if strings.Contains(strings.Join(desc.Command.JavaOpts, " "), rest.IdempotencyProperty) {
+		if strings.Contains(strings.Join(desc.Command.JavaOpts, " "), appconf.IdempotencyKey) {
 			t.Error("the driver inherits the key of its submission")
 		}
 		needs := 0
@@ -344,13 +345,13 @@ func TestWhatIsKeptOfADriver(t *testing.T) {
 	}
 	for i, m := range masters {
 		r := restOf(t, m).ask("POST", "create", submissionBody("spark.master", "spark://elsewhere:6066",
-			rest.IdempotencyProperty, strconv.Itoa(i), "spark.driver.resource.gpu.amount", "2"))
+			appconf.IdempotencyKey, strconv.Itoa(i), "spark.driver.resource.gpu.amount", "2"))
 		check(r.SubmissionID, releases.AnySpark, 2)
 		for name, table := range dialects(t) {
 			r := askAll[*messages.SubmitDriverResponse](newRPCClient(t, table, m),
 				&messages.RequestSubmitDriver{Driver: descriptionOf(
 					"-Dspark.master=spark://elsewhere:7077",
-					"-D"+rest.IdempotencyProperty+"="+name+strconv.Itoa(i))})
+					"-D"+appconf.IdempotencyKey+"="+name+strconv.Itoa(i))})
 			check(r[0].DriverID, releases.Label(table.Build(), table.Newest().Version), 2)
 		}
 	}
@@ -390,13 +391,13 @@ func TestIdempotencyKeys(t *testing.T) {
 			if id := create(spark7077(t, m), rest.IdempotencyKey, "nightly"); id != first {
 				t.Errorf("by header: %s, not %s", id, first)
 			}
-			if r := restOf(t, m).ask("POST", "create", submissionBody(rest.IdempotencyProperty,
+			if r := restOf(t, m).ask("POST", "create", submissionBody(appconf.IdempotencyKey,
 				"nightly")); r.SubmissionID != first {
 				t.Errorf("by property: %s, not %s", r.SubmissionID, first)
 			}
 			r := askAll[*messages.SubmitDriverResponse](newRPCClient(t, newestTable(), m),
 				&messages.RequestSubmitDriver{Driver: descriptionOf(
-					"-D" + rest.IdempotencyProperty + "=nightly")})
+					"-D" + appconf.IdempotencyKey + "=nightly")})
 			if r[0].DriverID != first {
 				t.Errorf("by Spark's client: %+v, not %s", r[0], first)
 			}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/lib/resolve"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/protobuf/proto"
@@ -57,16 +58,16 @@ func (s *fixedSettings) exchange(c *config.Worker, f func(name string, configure
 		configured, fixed any
 	}{
 		{"--host", &c.Host, &s.Host}, {"--cores", &c.Cores, &s.Cores}, {"--memory", &c.MemoryMiB, &s.MemoryMiB},
-		{"--work-dir", &c.WorkDir, &s.WorkDir}, {"spark.local.dir", &c.LocalDirs, &s.LocalDirs},
-		{"spark.shuffle.service.enabled", &c.Shuffle.Enabled, &s.ShuffleService},
-		{"spark.shuffle.service.port", &c.Shuffle.Port, &s.ShufflePort},
-		{"spark.firesteel.worker.shuffle.service.sparkHome", &c.Shuffle.Home, &s.ShuffleHome},
-		{"spark.ssl.standalone.port", &c.UI.TLS.Port, &s.HTTPSPort},
-		{"spark.firesteel.worker.driverLease", &c.DriverLease, &s.DriverLease},
-		{"spark.worker.driverTerminateTimeout", &c.DriverTerminateTimeout, &s.DriverGrace},
-		{"spark.firesteel.worker.memoryLimit", &c.Isolation.MemoryLimit, &s.MemoryLimit},
+		{"--work-dir", &c.WorkDir, &s.WorkDir}, {appconf.LocalDirKey, &c.LocalDirs, &s.LocalDirs},
+		{appconf.ShuffleServiceEnabledKey, &c.Shuffle.Enabled, &s.ShuffleService},
+		{appconf.ShuffleServicePortKey, &c.Shuffle.Port, &s.ShufflePort},
+		{appconf.WorkerShuffleServiceSparkHomeKey, &c.Shuffle.Home, &s.ShuffleHome},
+		{appconf.SSLStandalonePortKey, &c.UI.TLS.Port, &s.HTTPSPort},
+		{appconf.WorkerDriverLeaseKey, &c.DriverLease, &s.DriverLease},
+		{appconf.WorkerDriverTerminateTimeoutKey, &c.DriverTerminateTimeout, &s.DriverGrace},
+		{appconf.WorkerMemoryLimitKey, &c.Isolation.MemoryLimit, &s.MemoryLimit},
 		{"spark.firesteel.worker.memoryLimit=auto", &c.Isolation.MemoryLimitAuto, &s.MemoryLimitAuto},
-		{"spark.firesteel.worker.memoryOverhead", &c.Isolation.MemoryOverhead, &s.MemoryOverhead},
+		{appconf.WorkerMemoryOverheadKey, &c.Isolation.MemoryOverhead, &s.MemoryOverhead},
 	} {
 		f(setting.name, reflect.ValueOf(setting.configured).Elem(), reflect.ValueOf(setting.fixed).Elem())
 	}

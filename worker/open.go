@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/lease"
 	"github.com/firesteel/firesteel/lib/limits"
 	"github.com/firesteel/firesteel/rpc"
@@ -226,7 +227,7 @@ func (w *Worker) startShuffleService(ctx context.Context) (err error) {
 	}
 	// Neither a stored setting nor a reload may stop a worker. The masters report that it has no service.
 	conf := w.cfg.Spark.Conf
-	isFromCluster := conf != nil && conf.FromCluster("spark.shuffle.service.enabled") != ""
+	isFromCluster := conf != nil && conf.FromCluster(appconf.ShuffleServiceEnabledKey) != ""
 	if isOptional := w.addsShuffleService || isFromCluster && !w.cfg.Supervisor.Resumed(); !isOptional {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/libraries"
@@ -22,7 +23,7 @@ func (w *Worker) settingsDigest() string {
 		return ""
 	}
 	digest := config.WorkerDigest(w.cfg.Spark.Conf.Stored())
-	if w.keepsShufflePort && !w.cfg.Spark.Conf.SetByHost("spark.shuffle.service.port") {
+	if w.keepsShufflePort && !w.cfg.Spark.Conf.SetByHost(appconf.ShuffleServicePortKey) {
 		digest += "-restart" // it stays listed as outdated
 	}
 	return digest

@@ -7,7 +7,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/project"
 	"github.com/firesteel/firesteel/cmd/internal/cliflags"
-	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/lib/redact"
 	"github.com/urfave/cli/v2"
 )
@@ -42,9 +42,9 @@ func runProjectPack(c *cli.Context) error {
 		return err
 	}
 	return show(c, output.With(packed, func(t *output.Table, p *project.Packed) {
-		t.Line("Archive  %s", strings.TrimSuffix(p.Archive, "#"+p.Properties[driverspec.ProjectKey]))
-		t.Line("Python   %s", p.Properties[driverspec.PythonVersionKey])
-		for line := range strings.SplitSeq(p.Properties[driverspec.RequirementsKey], "\n") {
+		t.Line("Archive  %s", strings.TrimSuffix(p.Archive, "#"+p.Properties[appconf.PythonProjectKey]))
+		t.Line("Python   %s", p.Properties[appconf.PythonVersionKey])
+		for line := range strings.SplitSeq(p.Properties[appconf.PythonRequirementsKey], "\n") {
 			requirement, _, _ := strings.Cut(line, " --hash=")
 			t.Line("  %s", redact.URLs(requirement))
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/submit"
 	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/files/schedulefile"
-	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
@@ -61,7 +61,7 @@ func updateSchedule(ctx context.Context, c *cli.Context, cl *client.Client) erro
 	if err != nil {
 		return err
 	}
-	hasProject := all[0].GetDriver().GetProperties()[driverspec.ProjectKey] != ""
+	hasProject := all[0].GetDriver().GetProperties()[appconf.PythonProjectKey] != ""
 	if hasProject && c.Args().Get(1) != "" && !c.IsSet("project") {
 		warn(c, "warning: only the script is replaced; to also update the project's modules and packages, add "+
 			"--project")

@@ -5,42 +5,38 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/lib/textfile"
 	"github.com/firesteel/firesteel/spark/auth"
 )
 
 // Keys of the authentication of Spark's RPC.
 const (
-	keyAuthenticate   = "spark.authenticate"
-	keyAuthSecret     = "spark.authenticate.secret"
 	keyAuthSecretFile = "spark.authenticate.secret.file"
 	keyAuthRequired   = "spark.firesteel.authenticate.required"
-	keyPreviousSecret = "spark.firesteel.authenticate.previousSecret"
 	keyUsersFile      = "spark.firesteel.authenticate.usersFile"
 	keySparkWorkers   = "spark.firesteel.authenticate.sparkWorkers"
-	keySealed         = "spark.authenticate.enableSaslEncryption"
-	keyCrypto         = "spark.network.crypto.enabled"
 	keyCryptoVersion  = "spark.network.crypto.authEngineVersion"
 	keyCipher         = "spark.network.crypto.cipher"
 	keyDigestFallback = "spark.network.crypto.saslFallback"
-	keyREST           = "spark.master.rest.enabled"
 )
 
 // authentication reads how Spark's RPC is authenticated (Spark: SecurityManager and TransportConf).
 func (r *reader) authentication(env Env) auth.Settings {
 	method := r.authMethod()
 	encrypted := r.rpcTLS(env)
-	if !r.boolean(false, r.about(keyAuthenticate, "require applications to authenticate with a secret")) {
-		for _, key := range []string{keySealed, keyCrypto} {
+	if !r.boolean(false, r.about(appconf.AuthenticateKey, "require applications to authenticate with a secret")) {
+		for _, key := range []string{appconf.AuthenticateEnableSASLEncryptionKey, appconf.NetworkCryptoEnabledKey} {
 			if r.boolean(false, key) {
 				r.failSetting(key,
-					fmt.Errorf("%s is set, but has no effect without %s=true: %w", key, keyAuthenticate, ErrInvalid),
+					fmt.Errorf("%s is set, but has no effect without %s=true: %w", key, appconf.AuthenticateKey,
+						ErrInvalid),
 				)
 			}
 		}
 		if r.str("", keyUsersFile) != "" {
 			r.failSetting(keyUsersFile, fmt.Errorf("%s is set, but has no effect without %s=true: %w", keyUsersFile,
-				keyAuthenticate, ErrInvalid))
+				appconf.AuthenticateKey, ErrInvalid))
 		}
 		return auth.Settings{TLS: encrypted}
 	}
@@ -67,11 +63,12 @@ func (r *reader) authentication(env Env) auth.Settings {
 		s.Keyring = r.conf.keyring
 	}
 	if secret == "" && !s.Enabled() {
-		r.failSetting(keyAuthenticate, fmt.Errorf("%s is set, but there is no secret: set %s to at least 16 random "+
-			"characters, or set %s in the environment, which other users of this host cannot read: %w",
-			keyAuthenticate, keyAuthSecret, auth.SecretVariable, ErrInvalid))
+		r.failSetting(appconf.AuthenticateKey, fmt.Errorf(
+			"%s is set, but there is no secret: set %s to at least 16 random "+
+				"characters, or set %s in the environment, which other users of this host cannot read: %w",
+			appconf.AuthenticateKey, appconf.AuthenticateSecretKey, auth.SecretVariable, ErrInvalid))
 	}
-	for _, secret := range []string{secret, r.str("", r.about(keyPreviousSecret,
+	for _, secret := range []string{secret, r.str("", r.about(appconf.AuthenticatePreviousSecretKey,
 		"old secret that is still accepted during a rotation"))} {
 		if secret != "" && !slices.Contains(s.Secrets, secret) {
 			s.Secrets = append(s.Secrets, secret)
@@ -79,7 +76,8 @@ func (r *reader) authentication(env Env) auth.Settings {
 	}
 	if s.Users != nil && s.Newest("") == "" {
 		r.failSetting(keyUsersFile, fmt.Errorf("%s contains only user secrets, but masters and workers need a "+
-			"cluster secret: add a line that begins with *, or set %s: %w", keyUsersFile, keyAuthSecret, ErrInvalid))
+			"cluster secret: add a line that begins with *, or set %s: %w", keyUsersFile,
+			appconf.AuthenticateSecretKey, ErrInvalid))
 	}
 	return s
 }
@@ -95,14 +93,15 @@ func (r *reader) authSecret(env Env) string {
 		}
 		return strings.TrimSpace(string(text))
 	}
-	return r.str("", r.about(keyAuthSecret, "shared secret; the variable _SPARK_AUTH_SECRET takes precedence"))
+	return r.str("", r.about(appconf.AuthenticateSecretKey,
+		"shared secret; the variable _SPARK_AUTH_SECRET takes precedence"))
 }
 
 // authMethod returns how peers that are not known yet are dialled.
 func (r *reader) authMethod() auth.Method {
-	sealed := r.boolean(false, r.about(keySealed,
+	sealed := r.boolean(false, r.about(appconf.AuthenticateEnableSASLEncryptionKey,
 		"encrypt RPC traffic to drivers with 3DES; prefer spark.network.crypto.enabled"))
-	if !r.boolean(false, r.about(keyCrypto, "encrypt RPC traffic to drivers with AES")) {
+	if !r.boolean(false, r.about(appconf.NetworkCryptoEnabledKey, "encrypt RPC traffic to drivers with AES")) {
 		if sealed {
 			return auth.DigestSealed
 		}

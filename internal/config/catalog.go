@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 // readSetting is what the code that reads a setting has recorded.
@@ -70,7 +72,8 @@ var allSettings = sync.OnceValue(func() catalog {
 	read := func(daemon func(*reader, Env)) map[string]readSetting {
 		env := Env{"SPARK_LOCAL_HOSTNAME": catalogHost}
 		r := &reader{conf: NewConf(map[string]string{
-			keyAuthenticate: "true", keyAuthSecret: "s", keyCrypto: "true", keyRPCTLS: "true",
+			appconf.AuthenticateKey: "true", appconf.AuthenticateSecretKey: "s",
+			appconf.NetworkCryptoEnabledKey: "true", appconf.SSLRPCEnabledKey: "true",
 			"spark.ssl.standalone.enabled": "true", "spark.executor.logs.rolling.strategy": RollByTime,
 			resourcePrefix + "<name>.amount": "1",
 		}, env)}

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 // ErrInvalid marks a setting of valid syntax with a value that Spark refuses.
@@ -69,12 +71,13 @@ func (c *Conf) useKeyring(keyring func() []string) {
 	if c.keyring = keyring; keyring == nil {
 		return
 	}
-	if _, set := c.values[keyAuthenticate]; !set {
-		c.values[keyAuthenticate] = "true"
+	if _, set := c.values[appconf.AuthenticateKey]; !set {
+		c.values[appconf.AuthenticateKey] = "true"
 	}
 	r := &reader{conf: c} // invalid values are reported when the settings are read
-	if _, set := c.values[keyCrypto]; !set && r.boolean(false, keyAuthenticate) && !r.boolean(false, keyRPCTLS) {
-		c.values[keyCrypto] = "true" // Spark uses either this or TLS
+	if _, set := c.values[appconf.NetworkCryptoEnabledKey]; !set && r.boolean(false, appconf.AuthenticateKey) &&
+		!r.boolean(false, appconf.SSLRPCEnabledKey) {
+		c.values[appconf.NetworkCryptoEnabledKey] = "true" // Spark uses either this or TLS
 	}
 }
 

@@ -4,13 +4,13 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/lib/units"
 	"github.com/firesteel/firesteel/spark/sparkenv"
 )
 
 const (
-	keyDiskMinFree  = "spark.firesteel.worker.disk.minFree"
-	keyDiskAppLimit = "spark.firesteel.worker.disk.appLimit"
+	keyDiskMinFree = "spark.firesteel.worker.disk.minFree"
 )
 
 // Disk holds spark.firesteel.worker.disk.*: how a worker protects its work and scratch space.
@@ -40,13 +40,15 @@ func (r *reader) disk() (d Disk) {
 			r.refuse(keyDiskMinFree, text, "The value should be an amount such as 10g, a percentage up to 50%, or 0.")
 		}
 	}
-	if text := strings.TrimSpace(r.str("", r.about(keyDiskAppLimit,
+	if text := strings.TrimSpace(r.str("", r.about(appconf.WorkerDiskAppLimitKey,
 		"work and scratch space that one application or driver may use on the worker"))); text != "" {
 		var err error
 		if d.AppLimit, err = ParseSize(text, MiB); err != nil || d.AppLimit < 0 {
-			r.refuse(keyDiskAppLimit, text, "The value should be an amount such as 100g, or 0 for no limit.")
+			r.refuse(appconf.WorkerDiskAppLimitKey, text,
+				"The value should be an amount such as 100g, or 0 for no limit.")
 		} else if _, err := strconv.Atoi(text); err == nil && d.AppLimit > 0 {
-			sparkenv.WarnOnce("size without a unit counts MiB, not bytes", "name", keyDiskAppLimit, "value", text,
+			sparkenv.WarnOnce("size without a unit counts MiB, not bytes", "name", appconf.WorkerDiskAppLimitKey,
+				"value", text,
 				"limit", units.Bytes(d.AppLimit), "hint", "add a unit, as in 100g")
 		}
 	}

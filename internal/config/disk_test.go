@@ -1,6 +1,10 @@
 package config
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/firesteel/firesteel/internal/config/appconf"
+)
 
 func TestDiskSettings(t *testing.T) {
 	t.Parallel()
@@ -17,14 +21,14 @@ func TestDiskSettings(t *testing.T) {
 		{keyDiskMinFree, " 25 % ", Disk{MinFree: MemorySize{Share: 0.25}}},
 		{keyDiskMinFree, "0", Disk{Unguarded: true}},
 		{keyDiskMinFree, "0%", Disk{Unguarded: true}},
-		{keyDiskAppLimit, "512", Disk{AppLimit: 512 * MiB}},
-		{keyDiskAppLimit, "0", Disk{}},
+		{appconf.WorkerDiskAppLimitKey, "512", Disk{AppLimit: 512 * MiB}},
+		{appconf.WorkerDiskAppLimitKey, "0", Disk{}},
 	} {
 		if got, err := read(c.key, c.value); err != nil || got != c.want {
 			t.Errorf("%s=%q: %+v, %v", c.key, c.value, got, err)
 		}
 	}
-	for _, key := range []string{keyDiskMinFree, keyDiskAppLimit} {
+	for _, key := range []string{keyDiskMinFree, appconf.WorkerDiskAppLimitKey} {
 		for _, value := range []string{"-1g", "much", "90%", "NaN%", "-5%", "%", "99999999999999999999t"} {
 			if got, err := read(key, value); err == nil {
 				t.Errorf("%s=%q is accepted as %+v", key, value, got)

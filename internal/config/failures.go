@@ -2,6 +2,8 @@ package config
 
 import (
 	"time"
+
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 // Failures holds how masters treat workers that fail: spark.firesteel.worker.massLoss.*,
@@ -23,7 +25,6 @@ const (
 	keyMassLossHold  = "spark.firesteel.worker.massLoss.hold"
 	keyQuarantine    = "spark.firesteel.worker.quarantine.enabled"
 	keyMaxQuarantine = "spark.firesteel.worker.quarantine.max"
-	keyReplaceAfter  = "spark.firesteel.worker.replaceAfter"
 )
 
 func (r *reader) failures() Failures {
@@ -42,9 +43,10 @@ func (r *reader) failures() Failures {
 }
 
 func (r *reader) replaceAfter() time.Duration {
-	key := r.about(keyReplaceAfter, "silence of a worker after which its Spark executors [may be replaced]"+
-		"(masters.md#early-replacement), at least 3s; 0 leaves that to each application, and spark.worker.timeout or "+
-		"more disables it")
+	key := r.about(appconf.WorkerReplaceAfterKey,
+		"silence of a worker after which its Spark executors [may be replaced]"+
+			"(masters.md#early-replacement), at least 3s; 0 leaves that to each application, and "+
+			"spark.worker.timeout or more disables it")
 	if r.duration(0, time.Second, key) == 0 {
 		return 0
 	}

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/lib/redact"
 )
 
 const (
 	keyEventLogDir        = "spark.firesteel.eventLog.dir"
-	keyHistoryMemory      = "spark.firesteel.history.memory"
 	keyHistoryIdle        = "spark.firesteel.history.idleTimeout"
 	keyHistoryOwners      = "spark.firesteel.history.trustedOwners"
 	keyWorkerEventLogSize = "spark.firesteel.worker.eventLog.maxSize"
@@ -29,10 +29,11 @@ type History struct {
 
 func (r *reader) history() History {
 	const leastMiB, mostMiB = 256, 1 << 20
-	memory := r.bytes(1024*MiB, MiB, r.about(keyHistoryMemory,
+	memory := r.bytes(1024*MiB, MiB, r.about(appconf.HistoryMemoryKey,
 		"heap size of a History Server, in MiB unless it has a unit")) / MiB
 	if memory < leastMiB || memory > mostMiB {
-		r.refuse(keyHistoryMemory, strconv.FormatInt(memory, 10)+"m", "The value should be between 256m and 1t.")
+		r.refuse(appconf.HistoryMemoryKey, strconv.FormatInt(memory, 10)+"m",
+			"The value should be between 256m and 1t.")
 	}
 	return History{EventLogDir: r.eventLogDir(), MemoryMiB: int(memory), TrustedOwners: r.str("",
 		r.about(keyHistoryOwners,

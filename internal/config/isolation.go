@@ -7,17 +7,11 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 const (
-	keyRunAs          = "spark.firesteel.worker.runAs"
-	keyAllowRoot      = "spark.firesteel.worker.allowRoot"
-	keyIsolateUsers   = "spark.firesteel.worker.isolateUsers"
-	keyUIDBase        = "spark.firesteel.worker.uidBase"
-	keyMemoryOverhead = "spark.firesteel.worker.memoryOverhead"
-	keyMemoryLimit    = "spark.firesteel.worker.memoryLimit"
-	keyPrivateView    = "spark.firesteel.worker.privateView"
-	keyHideProcesses  = "spark.firesteel.worker.hideProcesses"
+	keyIsolateUsers = "spark.firesteel.worker.isolateUsers"
 )
 
 // Isolation says how a worker keeps executors and drivers apart from each other, from itself and from
@@ -84,13 +78,13 @@ func (m MemorySize) Of(total int64) int64 {
 
 func (w *Worker) isolation(r *reader, memoryGiven bool) {
 	w.Isolation = Isolation{
-		RunAs: r.runAs(), MemoryOverhead: r.memorySize(r.about(keyMemoryOverhead,
+		RunAs: r.runAs(), MemoryOverhead: r.memorySize(r.about(appconf.WorkerMemoryOverheadKey,
 			"non-heap memory limit for each executor and driver, such as 1g or 20%; exceeding it causes an "+
 				"OOM kill")),
-		PrivateView: r.boolean(false, r.about(keyPrivateView,
+		PrivateView: r.boolean(false, r.about(appconf.WorkerPrivateViewKey,
 			"give each user their own /tmp and /var/tmp, and each executor and driver its own /dev/shm; "+
 				"implies hideProcesses")),
-		HideProcesses: r.boolean(true, r.about(keyHideProcesses,
+		HideProcesses: r.boolean(true, r.about(appconf.WorkerHideProcessesKey,
 			"hide the processes of other accounts from executors and drivers, if the worker is privileged")),
 	}
 	w.Isolation.MemoryLimit, w.Isolation.MemoryLimitAuto = w.memoryLimit(r)
@@ -102,31 +96,33 @@ func (w *Worker) isolation(r *reader, memoryGiven bool) {
 	case !memoryGiven:
 		w.MemoryMiB = int(limit)
 	default:
-		r.failSetting(keyMemoryLimit, fmt.Errorf("%s is %d MiB, less than the %d MiB that the worker offers (-m or "+
-			"SPARK_WORKER_MEMORY): %w", keyMemoryLimit, limit, w.MemoryMiB, ErrInvalid))
+		r.failSetting(appconf.WorkerMemoryLimitKey,
+			fmt.Errorf("%s is %d MiB, less than the %d MiB that the worker offers (-m or "+
+				"SPARK_WORKER_MEMORY): %w", appconf.WorkerMemoryLimitKey, limit, w.MemoryMiB, ErrInvalid))
 	}
 	if w.Isolation.RunAs.ByUser() && !w.Auth.Enabled() {
-		r.failSetting(keyRunAs, fmt.Errorf("%s maps users to accounts, which requires spark.authenticate because the "+
-			"user name that a driver sends is not verified. Set spark.authenticate, or use one account for all "+
-			"users: %w", keyRunAs, ErrInvalid))
+		r.failSetting(appconf.WorkerRunAsKey, fmt.Errorf("%s maps users to accounts, which requires "+
+			"spark.authenticate because the user name that a driver sends is not verified. Set spark.authenticate, "+
+			"or use one account for all users: %w", appconf.WorkerRunAsKey, ErrInvalid))
 	}
 }
 
 // runAs reads "alice=ACCOUNT,bob=ACCOUNT,ACCOUNT": the last one is for all others.
 func (r *reader) runAs() RunAs {
-	out := RunAs{AllowRoot: r.boolean(false, r.about(keyAllowRoot, "allow executors and drivers to run as root"))}
+	out := RunAs{AllowRoot: r.boolean(false, r.about(appconf.WorkerAllowRootKey,
+		"allow executors and drivers to run as root"))}
 	out.NoIsolation = !r.boolean(true, r.about(keyIsolateUsers,
 		"run each managed user under a generated Unix account, or serve only one user if the worker is not "+
 			"privileged; false lets users share an account"))
-	base := r.integer(DefaultUIDBase, r.about(keyUIDBase,
+	base := r.integer(DefaultUIDBase, r.about(appconf.WorkerUIDBaseKey,
 		"the UID of a managed user's generated account is this plus the user's number"))
 	if base < 1000 || base > math.MaxInt32-fsm.MaxUserNumber {
-		r.refuse(keyUIDBase, strconv.Itoa(base),
+		r.refuse(appconf.WorkerUIDBaseKey, strconv.Itoa(base),
 			fmt.Sprintf("The value should be between 1000 and %d.", math.MaxInt32-fsm.MaxUserNumber))
 	} else if base != DefaultUIDBase {
 		out.UIDBase = uint32(base)
 	}
-	text := r.str("", r.about(keyRunAs,
+	text := r.str("", r.about(appconf.WorkerRunAsKey,
 		"Unix account for executors and drivers, or a mapping such as alice=ACCOUNT,bob=ACCOUNT,DEFAULT"))
 	for _, entry := range SplitList(text) {
 		user, account, named := strings.Cut(entry, "=")
@@ -138,13 +134,13 @@ func (r *reader) runAs() RunAs {
 		switch {
 		case account == "" || named && user == "":
 			r.refuse(
-				keyRunAs,
+				appconf.WorkerRunAsKey,
 				text,
 				"The value should be an account, or USER=ACCOUNT for some users, separated by commas.",
 			)
 		case twice, !named && out.Others != "":
-			r.refuse(keyRunAs, text, "The value should have one account for each user, and at most one default "+
-				"account.")
+			r.refuse(appconf.WorkerRunAsKey, text, "The value should have one account for each user, and at most "+
+				"one default account.")
 		case !named:
 			out.Others = account
 		default:

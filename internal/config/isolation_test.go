@@ -4,6 +4,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 func TestIsolation(t *testing.T) {
@@ -46,7 +48,8 @@ func TestIsolation(t *testing.T) {
 		{"memoryLimit=1023m", Isolation{}, "less than the 1024 MiB that the worker offers"},
 	} {
 		// TestEveryDaemonHasTheSameDefaults has the defaults of these three.
-		values := map[string]string{keyMemoryLimit: "", KeyMemoryBurst: "1", keyHideProcesses: "false"}
+		values := map[string]string{appconf.WorkerMemoryLimitKey: "", KeyMemoryBurst: "1",
+			appconf.WorkerHideProcessesKey: "false"}
 		w := Worker{MemoryMiB: 1024}
 		for pair := range strings.FieldsSeq(c.settings) {
 			if pair == "auth" {
@@ -86,7 +89,7 @@ func TestAutomaticMemoryLimitKeepsTheOffer(t *testing.T) {
 	hostMiB := int(MachineMemory() / MiB)
 	for offered, want := range map[int]int{1: hostMiB * 95 / 100, 2 * hostMiB: 2 * hostMiB} {
 		w := Worker{MemoryMiB: offered}
-		r := &reader{conf: NewConf(map[string]string{keyMemoryLimit: "auto"}, nil)}
+		r := &reader{conf: NewConf(map[string]string{appconf.WorkerMemoryLimitKey: "auto"}, nil)}
 		w.isolation(r, true)
 		got := int(w.Isolation.MemoryLimit.Bytes / MiB)
 		if r.err() != nil || w.MemoryMiB != offered || !w.Isolation.MemoryLimitAuto || got < want || got > want+1 {
@@ -107,7 +110,7 @@ func TestLendingDefaultsYieldToSettings(t *testing.T) {
 
 func TestWorkerWithoutAMemoryLimitLendsNothing(t *testing.T) {
 	t.Parallel()
-	w, err := LoadWorker(WorkerFlags{}, Env{"SPARK_WORKER_OPTS": "-D" + keyMemoryLimit + "="})
+	w, err := LoadWorker(WorkerFlags{}, Env{"SPARK_WORKER_OPTS": "-D" + appconf.WorkerMemoryLimitKey + "="})
 	if err != nil || w.Isolation.MemoryLimit != (MemorySize{}) || w.Isolation.MemoryBurst != 0 {
 		t.Errorf("isolation = %+v, %v, want no limit and no burst", w.Isolation, err)
 	}

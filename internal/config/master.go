@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/scheduler"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/sparkenv"
@@ -117,8 +118,9 @@ func LoadMaster(flags MasterFlags, env Env) (Master, error) {
 		r := &reader{conf: conf}
 		m := r.master(flags, env)
 		r.checkNames()
-		if issuer := conf.FromCluster(keyOIDCIssuer); issuer != "" && !m.HasKeyring() { // from another cluster's backup
-			r.refuse(keyOIDCIssuer, issuer, "Single sign-on needs a cluster with certificates.")
+		// from another cluster's backup
+		if issuer := conf.FromCluster(appconf.UIOIDCIssuerKey); issuer != "" && !m.HasKeyring() {
+			r.refuse(appconf.UIOIDCIssuerKey, issuer, "Single sign-on needs a cluster with certificates.")
 		}
 		if err := r.err(); err != nil {
 			return Master{}, err
@@ -166,7 +168,7 @@ func (m *Master) addresses(r *reader, flags MasterFlags, env Env) {
 	m.PublicHost = PublicHost(env, m.Host)
 	m.Port = r.port(env, flags.Port, "SPARK_MASTER_PORT", "master port", defaultMasterPort)
 	r.fromSetup = flags.FromSetup
-	m.UI = r.ui(r.uiPort(env, flags.WebUIPort, "SPARK_MASTER_WEBUI_PORT", r.about("spark.master.ui.port",
+	m.UI = r.ui(r.uiPort(env, flags.WebUIPort, "SPARK_MASTER_WEBUI_PORT", r.about(appconf.MasterUIPortKey,
 		"master web UI port"), 8080))
 	m.UITitle = r.str("", r.about("spark.master.ui.title", "cluster name shown in the web UI"))
 	m.HistoryServerURL = r.str("", r.about("spark.master.ui.historyServerUrl",
@@ -198,9 +200,9 @@ func (m *Master) scheduling(r *reader) {
 }
 
 func (m *Master) ids(r *reader) {
-	m.AppIDPattern = r.idPattern("app-%s-%04d", r.about("spark.deploy.appIdPattern",
+	m.AppIDPattern = r.idPattern("app-%s-%04d", r.about(appconf.DeployAppIDPatternKey,
 		"Java format string for application IDs; its arguments are the time and a number"), "20231031224509", 0)
-	m.DriverIDPattern = r.idPattern("driver-%s-%04d", r.about("spark.deploy.driverIdPattern",
+	m.DriverIDPattern = r.idPattern("driver-%s-%04d", r.about(appconf.DeployDriverIDPatternKey,
 		"Java format string for driver IDs; its arguments are the time and a number"), "20231031224459", 0)
 	m.AppNumberModulo = r.atLeast(1000, 0, "The value should be greater than or equal to 1000.",
 		r.about("spark.deploy.appNumberModulo",
@@ -213,9 +215,9 @@ func (m *Master) ids(r *reader) {
 
 func (m *Master) retention(r *reader) {
 	const notNegative = "The value should not be negative."
-	m.RetainedApplications = r.atLeast(0, 200, notNegative, r.about("spark.deploy.retainedApplications",
+	m.RetainedApplications = r.atLeast(0, 200, notNegative, r.about(appconf.DeployRetainedApplicationsKey,
 		"number of completed applications to retain"))
-	m.RetainedDrivers = r.atLeast(0, 200, notNegative, r.about("spark.deploy.retainedDrivers",
+	m.RetainedDrivers = r.atLeast(0, 200, notNegative, r.about(appconf.DeployRetainedDriversKey,
 		"number of completed drivers to retain"))
 	m.WorkerTimeout = r.workerTimeout()
 	m.DeadWorkerPersistence = r.atLeast(0, 15, notNegative, r.about("spark.dead.worker.persistence",
@@ -230,13 +232,14 @@ func (r *reader) rest(flags MasterFlags) REST {
 	if flags.RESTPort != nil {
 		port = *flags.RESTPort
 	}
-	_, asked := r.conf.Raw(keyREST)
+	_, asked := r.conf.Raw(appconf.MasterRESTEnabledKey)
 	return REST{
-		Enabled: r.boolean(true, r.about(keyREST, "accept driver submissions over REST")), Asked: asked,
-		Host: r.str("", r.about("spark.master.rest.host",
+		Enabled: r.boolean(true, r.about(appconf.MasterRESTEnabledKey, "accept driver submissions over REST")),
+		Asked:   asked,
+		Host: r.str("", r.about(appconf.MasterRESTHostKey,
 			"listen address for REST; default: the master's address")),
-		Port: r.confPort(r.about("spark.master.rest.port", "REST submission port"), port),
-		Filters: SplitList(r.str("", r.about("spark.master.rest.filters",
+		Port: r.confPort(r.about(appconf.MasterRESTPortKey, "REST submission port"), port),
+		Filters: SplitList(r.str("", r.about(appconf.MasterRESTFiltersKey,
 			"org.apache.spark.ui.JWSFilter requires signed tokens; other filters are not supported"))),
 	}
 }
@@ -251,8 +254,9 @@ func (m *Master) Protect(tokens bool) error {
 	m.REST.Enabled = false
 	if m.REST.Asked {
 		return fmt.Errorf("%s=true, but any client could submit over REST without the secret of %s: set "+
-			"spark.master.rest.filters to org.apache.spark.ui.JWSFilter, or %s=false: %w", keyREST, keyAuthenticate,
-			keyREST, ErrInvalid)
+			"spark.master.rest.filters to org.apache.spark.ui.JWSFilter, or %s=false: %w",
+			appconf.MasterRESTEnabledKey, appconf.AuthenticateKey,
+			appconf.MasterRESTEnabledKey, ErrInvalid)
 	}
 	return nil
 }

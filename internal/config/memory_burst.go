@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 // KeyMemoryBurst is the worker setting that lets heaps grow beyond their requests.
@@ -23,10 +25,10 @@ func ParseMemoryBurst(text string) (burst float64, ok bool) {
 
 // memoryLimit reads the total memory limit. auto is never less than the memory that the worker offers.
 func (w *Worker) memoryLimit(r *reader) (limit MemorySize, auto bool) {
-	if !strings.EqualFold(strings.TrimSpace(r.str("auto", r.about(keyMemoryLimit,
+	if !strings.EqualFold(strings.TrimSpace(r.str("auto", r.about(appconf.WorkerMemoryLimitKey,
 		"total memory limit for a worker's executors and drivers, such as 60g or 90%; auto for 95% if the"+
 			" worker has cgroups"))), "auto") {
-		return r.memorySize(keyMemoryLimit), false
+		return r.memorySize(appconf.WorkerMemoryLimitKey), false
 	}
 	hostMiB := int64(autoMemoryShare*float64(MachineMemory())) / MiB
 	return MemorySize{Bytes: max(hostMiB, int64(w.MemoryMiB)) * MiB}, true
@@ -46,7 +48,8 @@ func (r *reader) memoryBurst(limit MemorySize) float64 {
 	case !hasLimit && !isSet: // the default must not keep a worker without a limit from starting
 	case burst > 1 && !hasLimit:
 		r.failSetting(KeyMemoryBurst, fmt.Errorf("%s requires %s, which protects the host from growing heaps. Set "+
-			"the limit, for example to auto, or set the burst to 1: %w", KeyMemoryBurst, keyMemoryLimit, ErrInvalid))
+			"the limit, for example to auto, or set the burst to 1: %w", KeyMemoryBurst, appconf.WorkerMemoryLimitKey,
+			ErrInvalid))
 	case burst > 1:
 		return burst
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
+	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/xrash/smetrics"
 )
 
@@ -15,17 +17,17 @@ const ownPrefix = "spark.firesteel."
 // furtherNames are settings with ownPrefix that masters and workers do not read. What is written
 // <...> may be any word.
 var furtherNames = []string{
-	"spark.firesteel.idempotencyKey", "spark.firesteel.token", // of programs, see docs/user-guide/submission.md
-	"spark.firesteel.queue", "spark.firesteel.priority", "spark.firesteel.labels", "spark.firesteel.droppedEnv",
+	appconf.IdempotencyKey, "spark.firesteel.token", // of programs, see docs/user-guide/submission.md
+	appconf.QueueKey, appconf.PriorityKey, appconf.LabelsKey, appconf.DroppedEnvKey,
 	"spark.firesteel.driverEnv.<name>", connectDefaultPrefix + "<property>",
-	"spark.firesteel.python.requirements", "spark.firesteel.python.requirements.secret.<name>",
-	"spark.firesteel.python.version", "spark.firesteel.python.resolved", "spark.firesteel.python.project",
+	appconf.PythonRequirementsKey, "spark.firesteel.python.requirements.secret.<name>",
+	appconf.PythonVersionKey, appconf.PythonResolvedKey, appconf.PythonProjectKey,
 	"spark.firesteel.python.project.path", "spark.firesteel.python.project.scriptDir",
 	"spark.firesteel.secret.<name>",
-	"spark.firesteel.catalog", "spark.firesteel.connect.client", "spark.firesteel.replaceAfter",
-	"spark.firesteel.checkSharedPaths", "spark.firesteel.jobDir", KeySparkVersions, KeyLibraries, KeyNFSExport,
-	"spark.firesteel.storage.notices", // of Spark Connect sessions, see docs/user-guide/storage.md
-	"spark.firesteel.pathBase", keyShareServers, KeyLastingJobDir,
+	storage.CatalogProperty, appconf.ConnectClientKey, appconf.ReplaceAfterKey,
+	"spark.firesteel.checkSharedPaths", appconf.JobDirKey, KeySparkVersions, KeyLibraries, KeyNFSExport,
+	storage.NoticesProperty, // of Spark Connect sessions, see docs/user-guide/storage.md
+	appconf.PathBaseKey, keyShareServers, KeyLastingJobDir,
 }
 
 // ownNames returns all settings with ownPrefix. Masters, workers and programs may share one

@@ -5,6 +5,8 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 // OIDC holds spark.firesteel.ui.oidc.*: the provider of OpenID Connect by which people log in to the
@@ -26,7 +28,6 @@ const (
 	KeyOIDCUserClaim   = "spark.firesteel.ui.oidc.userClaim"
 	KeyOIDCGroupsClaim = "spark.firesteel.ui.oidc.groupsClaim"
 	KeyOIDCRedirectURL = "spark.firesteel.ui.oidc.redirectUrl"
-	keyOIDCIssuer      = "spark.firesteel.ui.oidc.issuer"
 	keyOIDCClient      = "spark.firesteel.ui.oidc.clientId"
 	keyOIDCSecret      = "spark.firesteel.ui.oidc.clientSecret"
 )
@@ -36,7 +37,7 @@ var personRoles = map[string]bool{"viewer": true, "submitter": true, "operator":
 
 func (r *reader) oidc() OIDC {
 	o := OIDC{
-		Issuer: r.str("", r.about(keyOIDCIssuer,
+		Issuer: r.str("", r.about(appconf.UIOIDCIssuerKey,
 			"URL of the OpenID Connect provider for single sign-on (SSO)")),
 		ClientID:     r.str("", r.about(keyOIDCClient, "OIDC client ID of this cluster")),
 		ClientSecret: r.str("", r.about(keyOIDCSecret, "OIDC client secret")),
@@ -77,10 +78,11 @@ func (r *reader) oidc() OIDC {
 		return OIDC{}
 	}
 	if u, err := url.Parse(o.Issuer); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
-		r.refuse(keyOIDCIssuer, o.Issuer, "The value should be the provider's URL.")
+		r.refuse(appconf.UIOIDCIssuerKey, o.Issuer, "The value should be the provider's URL.")
 	}
 	if o.ClientID == "" || len(o.Roles) == 0 {
-		r.failSetting(keyOIDCIssuer, fmt.Errorf("%s is set without %s or %s: no user could log in: %w", keyOIDCIssuer,
+		r.failSetting(appconf.UIOIDCIssuerKey, fmt.Errorf("%s is set without %s or %s: no user could log in: %w",
+			appconf.UIOIDCIssuerKey,
 			keyOIDCClient, KeyOIDCRoles, ErrInvalid), keyOIDCClient, KeyOIDCRoles)
 	}
 	return o

@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 func TestOIDC(t *testing.T) {
@@ -48,7 +50,7 @@ func TestOIDCRolesWithSeparatorsInNames(t *testing.T) {
 		`operator=ana,viewer=*`:                      "Separate roles with semicolons",
 		`viewer=*;operator=@"CN=Spark,OU=Groups,ana`: "closing quotation mark",
 	} {
-		r := &reader{conf: NewConf(map[string]string{keyOIDCIssuer: "https://id.example", keyOIDCClient: "c",
+		r := &reader{conf: NewConf(map[string]string{appconf.UIOIDCIssuerKey: "https://id.example", keyOIDCClient: "c",
 			KeyOIDCRoles: roles}, nil)}
 		got := fmt.Sprintf("%q", r.oidc().Roles["operator"])
 		if err := r.err(); err != nil {

@@ -172,10 +172,10 @@ func whyNotStored(name string) string {
 	switch isOfDaemons := daemonsByKey()[name] != (Scope{}); {
 	case NewConf(map[string]string{name: "set"}, nil).checkSecurity() != nil:
 		return "it is not supported, and in a host's spark-defaults.conf it prevents the daemons from starting"
-	case name == keyAuthenticate, name == keyAuthSecret, name == keyAuthSecretFile:
+	case name == appconf.AuthenticateKey, name == appconf.AuthenticateSecretKey, name == keyAuthSecretFile:
 		return "it belongs to a host; omit it on a cluster from clusterd setup or init, which always authenticates, " +
 			"and otherwise keep it in the host's spark-defaults.conf"
-	case name == keyRedaction:
+	case name == appconf.RedactionRegexKey:
 		return ofHost + "; drivers get it from that file if " + KeySparkDefaults + " is true"
 	case isOfDaemons, strings.HasPrefix(name, resourcePrefix), strings.HasPrefix(name, restFilterPrefix):
 		return ofHost

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 // ErrUnprotected marks a setting that asks for protection that Firesteel does not have yet.
@@ -14,10 +16,10 @@ var ErrUnprotected = errors.New("not supported by Firesteel yet")
 // error names every such setting, one line each.
 func (c *Conf) checkSecurity() error {
 	r := &reader{conf: c}
-	filters := r.str("", r.about("spark.ui.filters",
+	filters := r.str("", r.about(appconf.UIFiltersKey,
 		"not supported; setting it prevents startup. Use a reverse proxy instead of servlet filters"))
 	if strings.TrimSpace(filters) != "" {
-		r.unprotected("spark.ui.filters", "the web UI cannot load Java servlet filters", "")
+		r.unprotected(appconf.UIFiltersKey, "the web UI cannot load Java servlet filters", "")
 	}
 	const programs = "spark.master.rest.allowedAppResourcePatterns"
 	patterns := r.str("", r.about(programs,

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/lib/redact"
 	"github.com/firesteel/firesteel/spark/auth"
 )
@@ -56,9 +57,9 @@ func (m *Master) Settings() []Setting {
 		s.Name, s.Value, s.Given = name, formatValue(o.value), s.Given || conf.env.Get(name) != "" || o.value != o.def
 		all[name] = s
 	}
-	if s := all[keyAuthSecret]; conf.env.Get(auth.SecretVariable) != "" {
+	if s := all[appconf.AuthenticateSecretKey]; conf.env.Get(auth.SecretVariable) != "" {
 		s.Value, s.Given = Redacted, true
-		all[keyAuthSecret] = s
+		all[appconf.AuthenticateSecretKey] = s
 	}
 	for _, key := range conf.Keys() {
 		if _, known := all[key]; !known {
@@ -108,11 +109,11 @@ func (m *Master) overridden() map[string]struct{ value, def any } {
 	known := allSettings().masters
 	return map[string]struct{ value, def any }{
 		"SPARK_MASTER_HOST": {m.Host, host}, "SPARK_PUBLIC_DNS": {m.PublicHost, m.Host},
-		"SPARK_MASTER_PORT":      {m.Port, defaultMasterPort},
-		"spark.master.ui.port":   {m.UI.Port, known["spark.master.ui.port"].def},
-		"spark.master.rest.port": {m.REST.Port, known["spark.master.rest.port"].def},
-		keyREST:                  {m.REST.Enabled, known[keyREST].def},
-		keyAuthenticate:          {m.Auth.Enabled(), known[keyAuthenticate].def},
+		"SPARK_MASTER_PORT":          {m.Port, defaultMasterPort},
+		appconf.MasterUIPortKey:      {m.UI.Port, known[appconf.MasterUIPortKey].def},
+		appconf.MasterRESTPortKey:    {m.REST.Port, known[appconf.MasterRESTPortKey].def},
+		appconf.MasterRESTEnabledKey: {m.REST.Enabled, known[appconf.MasterRESTEnabledKey].def},
+		appconf.AuthenticateKey:      {m.Auth.Enabled(), known[appconf.AuthenticateKey].def},
 		"spark.deploy.workerSelectionPolicy": {m.WorkerSelectionPolicy.String(),
 			known["spark.deploy.workerSelectionPolicy"].def},
 		"spark.master.ui.decommission.allow.mode": {m.DecommissionAllowMode,

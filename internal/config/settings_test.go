@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 func TestSettingsInForce(t *testing.T) {
@@ -66,8 +68,9 @@ func TestSettingsInForce(t *testing.T) {
 
 func TestSecretsAreHiddenWithAnyRedaction(t *testing.T) {
 	t.Parallel()
-	m := Master{Conf: NewConf(map[string]string{keyRedaction: "pin", keyAuthSecret: "hunter2",
-		keyPreviousSecret: "hunter2", "spark.ssl.keyStorePassword": "hunter2",
+	m := Master{Conf: NewConf(map[string]string{appconf.RedactionRegexKey: "pin",
+		appconf.AuthenticateSecretKey:         "hunter2",
+		appconf.AuthenticatePreviousSecretKey: "hunter2", "spark.ssl.keyStorePassword": "hunter2",
 		"spark.hadoop.fs.azure.account.key.a.dfs.core.windows.net": "hunter2",
 		"spark.hadoop.fs.s3a.secret.key":                           "hunter2",
 		"spark.hadoop.javax.jdo.option.ConnectionURL":              "jdbc:postgresql://u:hunter2@db/hive"}, nil)}

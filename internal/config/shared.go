@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 // Keys that both daemons read.
@@ -11,10 +13,8 @@ const (
 	keyReverseProxy    = "spark.ui.reverseProxy"
 	keyReverseProxyURL = "spark.ui.reverseProxyUrl"
 	keyKillEnabled     = "spark.ui.killEnabled"
-	keyHosts           = "spark.firesteel.ui.hosts"
 	keyWorkerTimeout   = "spark.worker.timeout"
 	keyPortRetries     = "spark.port.maxRetries"
-	keyRedaction       = "spark.redaction.regex"
 	keyDecommission    = "spark.decommission.enabled"
 )
 
@@ -48,7 +48,7 @@ func (r *reader) ui(port int) UI {
 			"URL of a reverse proxy in front of the masters")), "/"),
 		KillEnabled: r.boolean(true, r.about(keyKillEnabled,
 			"allow killing applications and drivers from the web UI")),
-		Hosts: r.str("", r.about(keyHosts,
+		Hosts: r.str("", r.about(appconf.UIHostsKey,
 			"additional hostnames that browsers use for this host's web UI")),
 		TLS: r.pagesTLS(port),
 
@@ -76,12 +76,13 @@ func (r *reader) requestHeaderSize() int {
 // Go's linear-time engine cannot do (look-around, back references) is refused
 // rather than left unredacted.
 func (r *reader) redaction() *regexp.Regexp {
-	text := r.str(defaultRedaction, r.about(keyRedaction,
+	text := r.str(defaultRedaction, r.about(appconf.RedactionRegexKey,
 		"pattern for secret names and values, which are redacted everywhere"))
 	re, err := regexp.Compile(text)
 	if err != nil {
-		r.failSetting(keyRedaction, fmt.Errorf("%s: invalid regular expression (lookaround and backreferences are "+
-			"not supported): %w", keyRedaction, err))
+		r.failSetting(appconf.RedactionRegexKey,
+			fmt.Errorf("%s: invalid regular expression (lookaround and backreferences are "+
+				"not supported): %w", appconf.RedactionRegexKey, err))
 		return regexp.MustCompile(defaultRedaction)
 	}
 	return re

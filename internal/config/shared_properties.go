@@ -24,7 +24,7 @@ func readersByPrefix(name string) Scope {
 // shuffle service.
 func (m *Master) UsesShuffleService(stored map[string]string) bool {
 	uses := func(defaults map[string]string) bool {
-		isEnabled, _ := strconv.ParseBool(strings.TrimSpace(defaults[keyShuffleService]))
+		isEnabled, _ := strconv.ParseBool(strings.TrimSpace(defaults[appconf.ShuffleServiceEnabledKey]))
 		return isEnabled
 	}
 	return uses(m.DriverDefaults(stored, m.Site.ForDrivers)) || uses(m.ServerDefaults(stored))

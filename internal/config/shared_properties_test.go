@@ -13,8 +13,9 @@ var sharedProperties = map[string]string{
 	keyDecommission: "true", keyKillEnabled: "false", keyPortRetries: "100", keyReverseProxy: "true",
 	keyReverseProxyURL: "https://spark.example", "spark.resources.discoveryPlugin": "a.Plugin",
 	"spark.ui.requestHeaderSize": "16k", "spark.ui.strictTransportSecurity": "max-age=60",
-	keyShuffleService: "true", keyShufflePort: "7447", "spark.shuffle.service.fetch.rdd.enabled": "true",
-	"spark.shuffle.service.db.enabled": "false", "spark.shuffle.io.serverThreads": "8",
+	appconf.ShuffleServiceEnabledKey: "true", appconf.ShuffleServicePortKey: "7447",
+	"spark.shuffle.service.fetch.rdd.enabled": "true",
+	"spark.shuffle.service.db.enabled":        "false", "spark.shuffle.io.serverThreads": "8",
 	"spark.metrics.conf.*.sink.prometheusServlet.path": "/prometheus",
 }
 
@@ -26,7 +27,7 @@ func TestPropertiesOfDaemonsAndApplicationsAreEnumerated(t *testing.T) {
 		spark.executor.logs.rolling.enableCompression spark.executor.logs.rolling.maxRetainedFiles
 		spark.executor.logs.rolling.maxSize spark.executor.logs.rolling.strategy
 		spark.executor.logs.rolling.time.interval spark.storage.cleanupFilesAfterExecutorExit`)
-	notStored := []string{"spark.local.dir", keyRedaction, "spark.ui.filters"}
+	notStored := []string{"spark.local.dir", appconf.RedactionRegexKey, "spark.ui.filters"}
 	for name := range daemonsByKey() {
 		_, isShared := sharedProperties[name]
 		switch scope := ScopeOf(name); {
@@ -66,7 +67,7 @@ func TestSharedPropertyReachesDaemonsAndApplications(t *testing.T) {
 					t.Errorf("%s %s: the %s has %q, want %q", name, source, reader, has, value)
 				}
 			}
-			if uses := m.UsesShuffleService(host.stored); uses != (name == keyShuffleService) {
+			if uses := m.UsesShuffleService(host.stored); uses != (name == appconf.ShuffleServiceEnabledKey) {
 				t.Errorf("%s %s: UsesShuffleService = %t", name, source, uses)
 			}
 		}

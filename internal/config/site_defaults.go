@@ -90,7 +90,7 @@ func (s *SiteDefaults) add(path string, isSecret func(key, value string) bool, s
 	public := readableByAll(path)
 	for _, key := range slices.Sorted(maps.Keys(properties)) {
 		switch value := properties[key]; {
-		case key == "spark.local.dir" || skip != nil && skip(key): // of this host
+		case key == appconf.LocalDirKey || skip != nil && skip(key): // of this host
 		case !public && isSecret(key, value):
 			s.withheld = append(s.withheld, Ignored{key, "not passed to applications, because it may be a secret and " +
 				"not all accounts can read " + path + "; to share it with all users, move it to a " +

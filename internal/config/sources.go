@@ -4,6 +4,7 @@ import (
 	"maps"
 	"path/filepath"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/spark/sparkenv"
 	"golang.org/x/text/encoding/unicode"
 )
@@ -100,7 +101,7 @@ func (f WorkerFlags) loadConf(env Env) (*Conf, error) {
 	if f.Properties == nil {
 		var noInitial []string
 		if f.Ephemeral {
-			noInitial = []string{"spark.local.dir"}
+			noInitial = []string{appconf.LocalDirKey}
 		}
 		return loadDaemon(env, f.PropertiesFile, "SPARK_WORKER_OPTS", noInitial...)
 	}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 func TestPrecedenceOfPropertySources(t *testing.T) {
@@ -182,7 +184,7 @@ func TestPoolWorkerHasInitialDefaultsExceptScratch(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, initialPropertiesFile),
-		[]byte("spark.local.dir /static\n"+keyHideProcesses+" true\n"), 0o644); err != nil {
+		[]byte("spark.local.dir /static\n"+appconf.WorkerHideProcessesKey+" true\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	env := Env{"FIRESTEEL_CONF_DIR": dir, "SPARK_LOCAL_IP": "127.0.0.1", cacheDirVariable: "/caches"}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/config/secretref"
 )
 
@@ -82,7 +83,7 @@ func TestAdviceForSecretsAndReferences(t *testing.T) {
 func TestAdviceForTheClientSecretReachesTheMaster(t *testing.T) {
 	t.Parallel()
 	env, dir := hostWith(t, "", "", map[string]string{keyOIDCSecret: follow(t, keyOIDCSecret, "hunter2", "hunter2"),
-		keyOIDCIssuer: "https://sso.example", keyOIDCClient: "a", KeyOIDCRoles: "viewer=*"})
+		appconf.UIOIDCIssuerKey: "https://sso.example", keyOIDCClient: "a", KeyOIDCRoles: "viewer=*"})
 	env["NAME"] = "hunter2"
 	m := siteOf(t, MasterFlags{DataDir: dir, Keyring: func() []string { return []string{"k"} }}, env)
 	if m.OIDC.ClientSecret != "hunter2" {
@@ -111,9 +112,9 @@ func TestAdviceForSettingsOfAHost(t *testing.T) {
 		}
 	}
 
-	env, _ := hostWith(t, keyRedaction+" (?i)pin|password", "", nil)
+	env, _ := hostWith(t, appconf.RedactionRegexKey+" (?i)pin|password", "", nil)
 	m := siteOf(t, MasterFlags{}, env)
-	if got := m.DriverDefaults(nil, m.Site.ForDrivers)[keyRedaction]; got != m.Redaction.String() {
+	if got := m.DriverDefaults(nil, m.Site.ForDrivers)[appconf.RedactionRegexKey]; got != m.Redaction.String() {
 		t.Errorf("the driver redacts %q, and the master %q", got, m.Redaction)
 	}
 }

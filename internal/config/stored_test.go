@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/storage"
 )
 
@@ -140,8 +141,9 @@ func TestNoStoredValuePreventsAStart(t *testing.T) {
 			t.Errorf("beside %q: storage directory = %q, %v; want /srv/a", value, w.StorageDir, err)
 		}
 	}
-	env, dir := hostWith(t, "", "", map[string]string{keyOIDCIssuer: "https://sso.example", keyOIDCClient: "a",
-		KeyOIDCRoles: "viewer=*"})
+	env, dir := hostWith(t, "", "", map[string]string{appconf.UIOIDCIssuerKey: "https://sso.example",
+		keyOIDCClient: "a",
+		KeyOIDCRoles:  "viewer=*"})
 	if m := siteOf(t, MasterFlags{DataDir: dir}, env); m.OIDC.Issuer != "" {
 		t.Error("a master without certificates has applied single sign-on, with which it cannot start")
 	}
@@ -166,7 +168,8 @@ func TestWorkDigest(t *testing.T) {
 	}
 	for own, differs := range map[string]bool{
 		zoneKey + " Asia/Tokyo": false, coresKey + " 7": false, "spark.firesteel.ui.hosts m2": false,
-		keyRunAs + " nobody": false, "spark.local.dir /a": false, zoneKey + " UTC": true, coresKey + " 8": true,
+		appconf.WorkerRunAsKey + " nobody": false, "spark.local.dir /a": false, zoneKey + " UTC": true,
+		coresKey + " 8":                true,
 		"spark.sql.ansi.enabled false": true, "spark.admin.acls ana": true, connectDefaultPrefix + "spark.a b": true,
 	} {
 		if got := digest(own, "") != digest("", ""); got != differs {

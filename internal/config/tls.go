@@ -9,12 +9,12 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/keystore"
 )
 
 const (
-	keyRPCTLS          = "spark.ssl.rpc.enabled"
 	keyTLSRequired     = "spark.firesteel.ssl.rpc.required"
 	keyRESTTLSRequired = "spark.firesteel.ssl.rest.required"
 )
@@ -53,7 +53,7 @@ func (r *reader) tlsSettings(prefix, port, trusted string) (get func(name string
 
 // rpcTLS reads how Spark's RPC is encrypted (Spark: SSLOptions.parse); nil if it is not.
 func (r *reader) rpcTLS(env Env) *auth.TLS {
-	if !r.boolean(false, r.about(keyRPCTLS, "use TLS for Spark RPC; requires Spark 4")) {
+	if !r.boolean(false, r.about(appconf.SSLRPCEnabledKey, "use TLS for Spark RPC; requires Spark 4")) {
 		return nil
 	}
 	get := r.tlsSettings("spark.ssl.rpc.", "RPC", "the certificates of applications")
@@ -83,7 +83,7 @@ func (r *reader) rpcTLS(env Env) *auth.TLS {
 		TrustStore: get("trustStore"), TrustStorePassword: password("trustStorePassword"),
 	})
 	if err != nil {
-		r.failSetting(keyRPCTLS, fmt.Errorf("%s is set: %w", keyRPCTLS, err))
+		r.failSetting(appconf.SSLRPCEnabledKey, fmt.Errorf("%s is set: %w", appconf.SSLRPCEnabledKey, err))
 		return nil
 	}
 	t := &auth.TLS{Server: store.Server(), Client: store.Client(), Optional: optional, Passwords: passwords}
@@ -160,7 +160,7 @@ func (r *reader) pagesTLS(uiPort int) PagesTLS {
 // httpsPort reads spark.ssl.standalone.port. Its default is 400 above the web UI port, and it is the one
 // setting that does not follow spark.ssl.* (Spark: JettyUtils.startJettyServer and Utils.userPort).
 func (r *reader) httpsPort(uiPort int) int {
-	const key, offset, firstUserPort = "spark.ssl.standalone.port", 400, 1024
+	const key, offset, firstUserPort = appconf.SSLStandalonePortKey, 400, 1024
 	port := 0
 	if uiPort != 0 {
 		port = (uiPort+offset-firstUserPort)%(1<<16-firstUserPort) + firstUserPort

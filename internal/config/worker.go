@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/lib/cgroup"
 	"github.com/firesteel/firesteel/spark/auth"
 	"github.com/firesteel/firesteel/spark/sparkenv"
@@ -296,7 +297,7 @@ func (w *Worker) directories(r *reader, flags WorkerFlags, env Env) {
 	}
 	w.WorkDir = dir
 	temporary := cmp.Or(r.conf.system["java.io.tmpdir"], os.TempDir())
-	w.LocalDirs = SplitList(stringSetting(env, nil, "SPARK_LOCAL_DIRS", r.str(temporary, r.about("spark.local.dir",
+	w.LocalDirs = SplitList(stringSetting(env, nil, "SPARK_LOCAL_DIRS", r.str(temporary, r.about(appconf.LocalDirKey,
 		"comma-separated scratch directories for executors"))))
 	if len(w.LocalDirs) == 0 {
 		w.LocalDirs = []string{temporary}
@@ -331,9 +332,9 @@ func (w *Worker) retention(r *reader) {
 	}
 	w.Disk = r.disk()
 	w.DriverTerminateTimeout = r.positive(10*time.Second, time.Millisecond,
-		r.about("spark.worker.driverTerminateTimeout",
+		r.about(appconf.WorkerDriverTerminateTimeoutKey,
 			"time that a killed driver has to exit before it gets SIGKILL"))
-	w.DriverLease = r.positive(5*time.Minute, time.Second, r.about(keyDriverLease,
+	w.DriverLease = r.positive(5*time.Minute, time.Second, r.about(appconf.WorkerDriverLeaseKey,
 		"time without a leader after which a worker stops its supervised drivers"))
 	w.DriverMaxBackOff = r.positive(time.Minute, time.Second, r.about(keyDriverMaxBackOff,
 		"maximum delay before a failed supervised driver is restarted"))
@@ -345,11 +346,11 @@ func (w *Worker) retention(r *reader) {
 }
 
 func (w *Worker) shuffle(r *reader) {
-	const key = keyShuffleService
+	const key = appconf.ShuffleServiceEnabledKey
 	w.Shuffle = Shuffle{
 		Enabled: r.boolean(false, r.about(key, "run Spark's external shuffle service alongside the worker")),
-		Port:    r.confPort(r.about(keyShufflePort, "shuffle service port"), 7337),
-		Home: r.str("", r.about(keyShuffleHome,
+		Port:    r.confPort(r.about(appconf.ShuffleServicePortKey, "shuffle service port"), 7337),
+		Home: r.str("", r.about(appconf.WorkerShuffleServiceSparkHomeKey,
 			"Spark home of the shuffle service; default: the newest of --spark-home")),
 		Cleanup: r.boolean(true, r.about("spark.storage.cleanupFilesAfterExecutorExit",
 			"delete the files of exited executors, except those that the shuffle service serves")),
@@ -357,7 +358,8 @@ func (w *Worker) shuffle(r *reader) {
 			"serve cached blocks of exited executors from the shuffle service")),
 	}
 	if w.Shuffle.Enabled && w.Shuffle.Port == 0 {
-		r.refuse(keyShufflePort, "0", "The value should be the fixed port that applications connect to.", key)
+		r.refuse(appconf.ShuffleServicePortKey, "0",
+			"The value should be the fixed port that applications connect to.", key)
 	}
 }
 
@@ -365,11 +367,7 @@ const (
 	keyDiskHigh         = "spark.firesteel.worker.cleanup.diskHighWatermark"
 	keyDiskLow          = "spark.firesteel.worker.cleanup.diskLowWatermark"
 	keyCleanupGrace     = "spark.firesteel.worker.cleanup.endedGrace"
-	keyDriverLease      = "spark.firesteel.worker.driverLease"
 	keyDriverMaxBackOff = "spark.firesteel.worker.driverMaxBackOff"
-	keyShuffleService   = "spark.shuffle.service.enabled"
-	keyShufflePort      = "spark.shuffle.service.port"
-	keyShuffleHome      = "spark.firesteel.worker.shuffle.service.sparkHome"
 )
 
 // share reads a number above 0 and at most 1.

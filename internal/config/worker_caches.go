@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"time"
+
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 const (
@@ -16,7 +18,6 @@ const (
 	keyCacheDir           = "spark.firesteel.worker.cacheDir"
 	keyClassData          = "spark.firesteel.worker.classData.enabled"
 	keyClassDataDir       = "spark.firesteel.worker.classData.dir"
-	keyClassDataMaxSize   = "spark.firesteel.worker.classData.maxSize"
 	keyPackagesMaxSize    = "spark.firesteel.worker.packages.maxSize"
 	keyPythonDownloads    = "spark.firesteel.worker.python.downloads"
 	keyPythonInstaller    = "spark.firesteel.worker.python.installer"
@@ -57,7 +58,8 @@ func (w *Worker) caches(r *reader, env Env) {
 				"start faster")), Dir: r.str("", r.about(keyClassDataDir,
 			"directory for class data archives, which workers on one host can share; default: class-data in "+
 				"the cache directory")),
-		MaxBytes: r.positiveBytes(2*GiB, r.about(keyClassDataMaxSize, "maximum total size of class data archives")),
+		MaxBytes: r.positiveBytes(2*GiB, r.about(appconf.WorkerClassDataMaxSizeKey,
+			"maximum total size of class data archives")),
 	}
 	w.CacheDir = r.str(env.Get(cacheDirVariable), r.about(keyCacheDir,
 		"directory for class data archives, Python environments and Maven packages, which outlasts the "+

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"maps"
 	"strings"
+
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 const (
-	// WarehouseKey is the setting with the warehouse of Spark's own catalog.
-	WarehouseKey = "spark.sql.warehouse.dir"
 	// InTurnsPrefix and a path are the JDBC URL of a Derby database in a group's directory, see GroupCatalog.java.
 	InTurnsPrefix = "jdbc:derby-in-turns:"
 	// BucketPrefix and the name of a bucket begin the S3A settings of that bucket.
@@ -21,7 +21,7 @@ const (
 
 // IcebergPrefix returns the beginning of the options of a default Iceberg catalog, or "" if there is none.
 func IcebergPrefix(properties map[string]string) string {
-	key := "spark.sql.catalog." + properties["spark.sql.defaultCatalog"]
+	key := "spark.sql.catalog." + properties[appconf.SQLDefaultCatalogKey]
 	if !strings.Contains(properties[key], "iceberg") {
 		return ""
 	}
@@ -33,7 +33,7 @@ func Format(properties map[string]string) string {
 	if IcebergPrefix(properties) != "" {
 		return "iceberg"
 	}
-	return cmp.Or(properties["spark.sql.sources.default"], "parquet")
+	return cmp.Or(properties[appconf.SQLSourcesDefaultKey], "parquet")
 }
 
 // Warehouse returns the location of a catalog's new tables, or the name by which a REST server knows it.
@@ -41,15 +41,15 @@ func Warehouse(properties map[string]string) string {
 	if prefix := IcebergPrefix(properties); prefix != "" {
 		return properties[prefix+"warehouse"]
 	}
-	return properties[WarehouseKey]
+	return properties[appconf.SQLWarehouseDirKey]
 }
 
 // Effective returns the settings that a driver gets for a catalog's stored settings. The additions are not stored, so
 // that the catalogs of earlier versions have them too.
 func Effective(stored map[string]string) map[string]string {
 	p := map[string]string{}
-	if strings.HasPrefix(stored[WarehouseKey], "s3a:") {
-		p["spark.hadoop.fs.s3.impl"] = "org.apache.hadoop.fs.s3a.S3AFileSystem"
+	if strings.HasPrefix(stored[appconf.SQLWarehouseDirKey], "s3a:") {
+		p[appconf.HadoopFSS3ImplKey] = "org.apache.hadoop.fs.s3a.S3AFileSystem"
 	}
 	if Format(stored) == "delta" { // VACUUM runs this many tasks for any table, and Spark's default is 10,000
 		p["spark.sql.sources.parallelPartitionDiscovery.parallelism"] = "8"

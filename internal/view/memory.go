@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/lib/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
@@ -153,7 +154,7 @@ func (u memoryUse) poolAdvice() string {
 	if u.nonHeap.Counted { // the growth needs capacity like that of a heap
 		heap += size - u.nonHeap.OffHeapMB
 	}
-	u.setting = "spark.memory.offHeap.size"
+	u.setting = appconf.MemoryOffHeapSizeKey
 	return u.instruction(reason, size) + u.obstacle(heap)
 }
 
@@ -241,7 +242,7 @@ func (r *Reader) settled(started, ended int64) bool {
 
 // executorAdvice returns the advice for the executors of an application's default profile.
 func (r *Reader) executorAdvice(a *fsm.App) string {
-	u := memoryUse{MemoryPeaks: a.Peaks.Value(), subject: "executors", setting: "spark.executor.memory",
+	u := memoryUse{MemoryPeaks: a.Peaks.Value(), subject: "executors", setting: appconf.ExecutorMemoryKey,
 		complete: a.State == fsm.AppFinished || a.State != fsm.AppFailed && r.settled(a.Started, a.Ended)}
 	for e := range r.executorsOf(a) {
 		if e.Profile != 0 || a.RunsTasks() {
@@ -275,7 +276,7 @@ func (r *Reader) driverAdvice(d *fsm.Driver) string {
 	}
 	failed := d.State == fsm.DriverFailed || d.State == fsm.DriverError
 	workerMB, queueMB := r.memoryBounds(d.Admission.Queue)
-	return memoryUse{MemoryPeaks: d.Peaks.Value(), subject: "the driver", setting: "spark.driver.memory",
+	return memoryUse{MemoryPeaks: d.Peaks.Value(), subject: "the driver", setting: appconf.DriverMemoryKey,
 		requestMB: d.HeapMB(), nonHeap: d.NonHeap, workerMB: workerMB, queueMB: queueMB,
 		shortage: shortageOf(nil, d.Exception), connect: d.Workload() == fsm.WorkloadServer,
 		complete: d.State == fsm.DriverFinished || !failed && r.settled(d.Started, d.Ended)}.advice()

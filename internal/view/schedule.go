@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/files/schedulefile"
 	"github.com/firesteel/firesteel/internal/job/dependents"
-	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/lib/redact"
 	"github.com/firesteel/firesteel/lib/shell"
 	"github.com/firesteel/firesteel/lib/units"
@@ -153,8 +153,8 @@ func (r *Reader) schedule(sc *fsm.Schedule, detailed bool) *clusterpb.ScheduleVi
 	v := &clusterpb.ScheduleView{Definition: schedulefile.Definition(sc.Key.Name, sc.Spec), Owner: sc.Key.Owner,
 		State: ScheduleState(r.state, sc), Program: schedulefile.Program(sc.Spec), CreatedMs: sc.Created,
 		LastSuccessMs: sc.LastSuccess, Catalog: catalog.Name, CatalogSource: catalogSource(catalog)}
-	v.JobDir = sc.Spec.Properties[driverspec.JobDirKey]
-	v.PathBase = sc.Spec.Properties[driverspec.PathBaseKey]
+	v.JobDir = sc.Spec.Properties[appconf.JobDirKey]
+	v.PathBase = sc.Spec.Properties[appconf.PathBaseKey]
 	v.Definition.Driver = nil // its arguments and properties may have passwords
 	times, err := schedulefile.Times(sc.Spec)
 	if err == nil && v.State != SchedulePaused && v.State != ScheduleStopped {
@@ -344,8 +344,8 @@ func (s Schedule) Attributes() []Attribute {
 	add("Arguments", strings.Join(each(s.Args, shell.Quote), " "), len(s.Args) > 0)
 	add("Group", s.Group, s.Group != "")
 	add("Catalog", s.catalogText(), s.CatalogSource != "")
-	add("Directory", driverspec.JobDirKey+"="+s.JobDir, s.JobDir != "")
-	add("Path base", driverspec.PathBaseKey+"="+s.PathBase, s.PathBase != "")
+	add("Directory", appconf.JobDirKey+"="+s.JobDir, s.JobDir != "")
+	add("Path base", appconf.PathBaseKey+"="+s.PathBase, s.PathBase != "")
 	add("Next", strings.Join(each(s.Next, s.Clock), ", "), len(s.Next) > 0)
 	add("Retries", fmt.Sprintf("%d, the first after %s", s.Retries, span(s.RetryDelayMS)), s.Retries > 0)
 	add("Time limit", span(s.TimeLimitMS), s.TimeLimitMS > 0)

@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
-)
 
-const timeZoneKey = "spark.sql.session.timeZone"
+	"github.com/firesteel/firesteel/internal/config/appconf"
+)
 
 var (
 	// javaZones are the names that Java has besides the time zone database: ZoneId.SHORT_IDS, and those of System V.
@@ -30,7 +30,7 @@ var (
 func checkTimeZone(zone string) error {
 	if !isTimeZone(zone) && !strings.Contains(zone, "${") {
 		return fmt.Errorf("unknown time zone %.80q in %s: use a region such as America/New_York, or an offset such "+
-			"as -05:00", zone, timeZoneKey)
+			"as -05:00", zone, appconf.SQLSessionTimeZoneKey)
 	}
 	return nil
 }

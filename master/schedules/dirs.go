@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/storage"
 )
@@ -14,14 +15,14 @@ import (
 func checkSameDirectories(old *fsm.Schedule, in fsm.NewSchedule, isUpdate bool) error {
 	before := old.Spec.Properties
 	after := in.Spec.Properties
-	oldDir := before[driverspec.JobDirKey]
-	newDir := after[driverspec.JobDirKey]
+	oldDir := before[appconf.JobDirKey]
+	newDir := after[appconf.JobDirKey]
 	if newDir != "" && newDir != oldDir {
 		return nil
 	}
 	ownDir := driverspec.ScheduleJobDir(old.Key.Name)
 	ownPlace := "storage:~/" + storage.Jobs + "/" + ownDir
-	serverPlace := "storage:~/" + before[driverspec.ConnectClientKey]
+	serverPlace := "storage:~/" + before[appconf.ConnectClientKey]
 	leavesServerDir := driverspec.RunsInServerDir(before) && !driverspec.RunsInServerDir(after)
 	entersServerDir := !driverspec.RunsInServerDir(before) && driverspec.RunsInServerDir(after)
 	losesServerBase := driverspec.HasServerBase(before) && !driverspec.HasServerBase(after)
@@ -32,14 +33,14 @@ func checkSameDirectories(old *fsm.Schedule, in fsm.NewSchedule, isUpdate bool) 
 	case entersServerDir && oldDir == "":
 		return fmt.Errorf("its runs would no longer find their files in %s: to keep that directory, add --job-dir %s",
 			ownPlace, ownDir)
-	case losesServerBase && after[driverspec.PathBaseKey] != driverspec.JobBase:
+	case losesServerBase && after[appconf.PathBaseKey] != driverspec.JobBase:
 		return fmt.Errorf("its runs would no longer find Spark's files in %s: keep %s=%s, or copy any files that "+
-			"they need to the job directory, and set it to %s", serverPlace, driverspec.PathBaseKey,
+			"they need to the job directory, and set it to %s", serverPlace, appconf.PathBaseKey,
 			driverspec.ServerBase, driverspec.JobBase)
 	case oldDir == driverspec.FreshJobDir && newDir == "" && !isUpdate:
 		return fmt.Errorf("its runs would no longer begin in an empty directory: add --job-dir %s or the property "+
 			"%[2]s=%[1]s, or first run clusterctl schedule update %[3]s --unset %[2]s", driverspec.FreshJobDir,
-			driverspec.JobDirKey, old.Key.Name)
+			appconf.JobDirKey, old.Key.Name)
 	}
 	return nil
 }

@@ -6,15 +6,15 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 // specOf returns a definition with the properties that some words stand for.
 func specOf(words string) *fsm.ScheduleSpec {
 	known := map[string][2]string{
-		"connect": {driverspec.ConnectClientKey, "default"}, "project": {driverspec.ProjectKey, "p"},
-		"fresh": {driverspec.JobDirKey, "fresh"}, "named": {driverspec.JobDirKey, "sales"},
-		"pinned": {driverspec.PathBaseKey, "server"}, "moved": {driverspec.PathBaseKey, "job"},
+		"connect": {appconf.ConnectClientKey, "default"}, "project": {appconf.PythonProjectKey, "p"},
+		"fresh": {appconf.JobDirKey, "fresh"}, "named": {appconf.JobDirKey, "sales"},
+		"pinned": {appconf.PathBaseKey, "server"}, "moved": {appconf.PathBaseKey, "job"},
 	}
 	spec := &fsm.ScheduleSpec{Properties: map[string]string{}}
 	for word := range strings.FieldsSeq(words) {

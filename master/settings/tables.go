@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/job/jobconf"
 	"github.com/firesteel/firesteel/internal/storage"
@@ -18,10 +19,10 @@ func usesStorage(s *fsm.State, w work, r jobconf.Result) bool {
 	_, isListed := s.Catalog(r.Catalog.Name)
 	inDirectory := r.Catalog.Name != "" && !isListed
 	isPrivate := w.needsServer() && r.Catalog.Name == ""
-	jobDir := r.Properties[driverspec.JobDirKey]
+	jobDir := r.Properties[appconf.JobDirKey]
 	isLasting := jobDir != "" || w.dependent.GetKind() == "schedule"
 	hasLastingDir := isLasting && jobDir != driverspec.FreshJobDir
-	return inDirectory || isPrivate || hasLastingDir || r.Properties[driverspec.ProjectKey] != ""
+	return inDirectory || isPrivate || hasLastingDir || r.Properties[appconf.PythonProjectKey] != ""
 }
 
 // defaultFileSystem decides where a path without a scheme is, and thereby the tables at such paths.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/job/jobconf"
 	"github.com/firesteel/firesteel/internal/storage"
@@ -122,8 +123,8 @@ func (t *trial) commandsOf(ctx context.Context, w work, resolved map[string]stri
 // serverOf returns the submission of a Spark Connect server for the caller of a context.
 func (t *trial) serverOf(ctx context.Context, resolved map[string]string) (_ *fsm.SubmitDriver, err error) {
 	by, properties := admission.SubmitterOf(ctx, ""), maps.Clone(resolved)
-	delete(properties, driverspec.ConnectClientKey)
-	delete(properties, "spark.driver.supervise")
+	delete(properties, appconf.ConnectClientKey)
+	delete(properties, appconf.DriverSuperviseKey)
 	q := submission.ServerRequest{
 		Key:     fsm.ServerKey{Kind: fsm.ConnectServer, User: cmp.Or(by.User, by.Claimed, "anonymous"), Name: "next"},
 		Request: &driverspec.Request{MainClass: "Server", Properties: properties},

@@ -8,6 +8,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/spark/releases"
 )
@@ -45,7 +46,7 @@ func TestJobGetsASparkWithTheLibrariesOfItsCatalog(t *testing.T) {
 		r := &driverspec.Request{ClientVersion: c.version, StrictVersion: c.strict, AppResource: "file:/a.py",
 			Properties: map[string]string{}}
 		if c.connect {
-			r.Properties[driverspec.ConnectClientKey] = "default"
+			r.Properties[appconf.ConnectClientKey] = "default"
 		}
 		cmd, err := s.Prepare(t.Context(), r, nil)
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
 )
@@ -64,8 +65,8 @@ func nameDropped(c *driverspec.Command, submitted map[string]string) {
 			dropped = append(dropped, quoted[1:len(quoted)-1])
 		}
 	}
-	if c.Delete(driverspec.DroppedEnvKey); len(dropped) > 0 {
-		c.SetDefault(driverspec.DroppedEnvKey, strings.Join(dropped, ","))
+	if c.Delete(appconf.DroppedEnvKey); len(dropped) > 0 {
+		c.SetDefault(appconf.DroppedEnvKey, strings.Join(dropped, ","))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"path"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
 )
@@ -42,7 +43,7 @@ func fileName(resource string) string {
 
 // submitterOf returns the application's name and the user of a submission. Each may be empty.
 func submitterOf(d *messages.DriverDescription) (appName, user string) {
-	appName = driverspec.CommandOf(&d.Command).Get("spark.app.name")
+	appName = driverspec.CommandOf(&d.Command).Get(appconf.AppNameKey)
 	user = cmp.Or(d.Command.Environment["SPARK_USER"], d.Command.Environment["HADOOP_USER_NAME"])
 	return clip(appName), clip(user)
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/master/submission/admission"
 	"github.com/firesteel/firesteel/master/submission/rest"
@@ -56,7 +57,7 @@ func (s *Server) submitRPC(ctx context.Context, p *rpcenv.Peer, in *messages.Dri
 		return "", err
 	}
 	names := rpcKey(p.Address(), in)
-	if key := r.Properties[driverspec.IdempotencyProperty]; key != "" {
+	if key := r.Properties[appconf.IdempotencyKey]; key != "" {
 		names = userKey(key)
 	}
 	_, user := submitterOf(in)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/config/secretref"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/jvm/jars"
@@ -19,7 +20,7 @@ import (
 
 // secretSettings are settings whose value is the secret of Spark's RPC, an earlier one, or the token of
 // the user who submits.
-var secretSettings = []string{"spark.authenticate.secret", "spark.firesteel.authenticate.previousSecret",
+var secretSettings = []string{appconf.AuthenticateSecretKey, appconf.AuthenticatePreviousSecretKey,
 	"spark.executorEnv." + auth.SecretVariable, access.TokenProperty}
 
 // agentWithToken matches the JVM option by which spark-submit sends a token.
@@ -63,12 +64,12 @@ func setByWorker(key string) bool {
 // isUIFilter reports whether a property selects Firesteel's own filter, as clusterctl env does for client
 // mode. Only a worker knows whether the driver has that class.
 func isUIFilter(key, value string) bool {
-	return key == "spark.ui.filters" && jars.UIFilter.HasClass(value)
+	return key == appconf.UIFiltersKey && jars.UIFilter.HasClass(value)
 }
 
 // isCatalogPlugin is isUIFilter for the plugin that selects a team catalog.
 func isCatalogPlugin(key, value string) bool {
-	return key == "spark.plugins.defaultList" && jars.Catalog.HasClass(value)
+	return key == appconf.PluginsDefaultListKey && jars.Catalog.HasClass(value)
 }
 
 // hideInProperty returns the value of a property without the secret. It may be a line of JVM options.

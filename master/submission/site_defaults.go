@@ -6,6 +6,7 @@ import (
 	"maps"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/job/jobconf"
 	"github.com/firesteel/firesteel/internal/storage"
@@ -55,7 +56,7 @@ func (s *Server) resolveRequest(ctx context.Context, r *driverspec.Request, user
 		Properties: r.Properties, Fixed: jobconf.FixedOf(ctx)})
 	complete := *r
 	complete.Properties = result.Properties
-	if _, isClient := r.Properties[driverspec.ConnectClientKey]; isClient { // its server gets the site's defaults
+	if _, isClient := r.Properties[appconf.ConnectClientKey]; isClient { // its server gets the site's defaults
 		complete.Properties = maps.Clone(r.Properties)
 		delete(complete.Properties, teamcatalog.KeptProperty)
 		if name, isKept := result.Properties[teamcatalog.KeptProperty]; isKept {

@@ -2,6 +2,7 @@ package workers
 
 import (
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"
@@ -11,7 +12,7 @@ import (
 // nameAfterDriver has a driver's application take the driver's ID for its name, as Spark's Master
 // does with spark.master.useDriverIdAsAppName.enabled (Master.maybeUpdateAppName).
 func nameAfterDriver(d *messages.DriverDescription, id string) {
-	driverspec.CommandOf(&d.Command).Set("spark.app.name", id)
+	driverspec.CommandOf(&d.Command).Set(appconf.AppNameKey, id)
 }
 
 // namedAfterDriver returns the record of a driver whose description names its application so. One

@@ -7,6 +7,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/protobuf/proto"
@@ -48,7 +49,7 @@ func TestLaunchHasTheDirectoriesOfADriver(t *testing.T) {
 func TestOlderWorkerGetsNoScheduleThatWouldStartOver(t *testing.T) {
 	t.Parallel()
 	for key, isRejected := range map[string]bool{
-		"spark.app.name": true, driverspec.ProjectKey: false, driverspec.JobDirKey: false,
+		"spark.app.name": true, appconf.PythonProjectKey: false, appconf.JobDirKey: false,
 	} {
 		m := fsmtest.NewInFormat(t, fsm.SameDefaultsFormat)
 		spec := &fsm.ScheduleSpec{Cron: "0 0 * * *", TimeZone: "UTC", AppResource: "file:/job.py",

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/lib/goroutines"
@@ -111,7 +112,7 @@ func (c *sparkWorkerConn) LaunchDriver(d *fsm.Driver) {
 	desc.Command.JavaOpts = slices.Concat(releases.ModuleOptions(label), desc.Command.JavaOpts,
 		[]string{releases.DriverRunOption(d.RunID)})
 	command := driverspec.CommandOf(&desc.Command)
-	if command.Get("spark.authenticate") == "true" {
+	if command.Get(appconf.AuthenticateKey) == "true" {
 		// Spark's Worker takes the option off the command line (SPARK-25078).
 		const variable = "JAVA_TOOL_OPTIONS"
 		command.SetEnv(variable, strings.TrimSpace(command.Environment[variable]+" "+auth.SecretPlaceholder))

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/lib/shell"
 	"github.com/firesteel/firesteel/test/harness/scripted"
 )
@@ -47,7 +47,7 @@ type projectJob struct {
 // packProject and withProject do for the directory "project" what --project does, which needs uv and a Python version.
 const (
 	packProject = "tar -czf project.tgz -C project .\n"
-	withProject = "--archives project.tgz#project --conf " + driverspec.ProjectKey + "=project "
+	withProject = "--archives project.tgz#project --conf " + appconf.PythonProjectKey + "=project "
 )
 
 // application returns the arguments of clusterctl for a scripted driver, whose jar is job.jar.

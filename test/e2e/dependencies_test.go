@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/test/harness/client"
 	"github.com/firesteel/firesteel/test/harness/cluster"
 	"github.com/firesteel/firesteel/test/harness/spark"
@@ -105,7 +105,7 @@ func TestDependencies(t *testing.T) {
 	requirements := func(name string) string {
 		return df.submitSmall(old, dir+"/app.py", sparkSubmit, client.Submission{Args: []string{name},
 			Environment: map[string]string{"PYSPARK_PYTHON": old.Python},
-			Properties:  map[string]string{driverspec.RequirementsKey: "--no-index\n-f " + dir + "\n" + name}})
+			Properties:  map[string]string{appconf.PythonRequirementsKey: "--no-index\n-f " + dir + "\n" + name}})
 	}
 	failed := df.waitDriver(requirements("missing"), "ERROR", "FAILED", "FINISHED")
 	if !regexp.MustCompile(`failed to install Python requirements: .*missing`).MatchString(failed.Message) {

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/jvm/canary"
 	"github.com/firesteel/firesteel/lib/resolve"
@@ -119,7 +120,7 @@ func (f *Fetcher) fetch(ctx context.Context, u *url.URL, dir string, properties 
 	if !ok {
 		open = openHadoop
 	}
-	if u.Scheme == "https" && u.Path == canary.Path && properties["spark.app.name"] == canary.Name {
+	if u.Scheme == "https" && u.Path == canary.Path && properties[appconf.AppNameKey] == canary.Name {
 		open = openCanary
 	}
 	name, err := fileName(u)

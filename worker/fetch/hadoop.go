@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/worker/fetch/hadoopjvm"
 	"github.com/firesteel/firesteel/worker/starterror"
 )
@@ -22,7 +23,7 @@ func openHadoop(ctx context.Context, r *request) (source, error) {
 	if isS3(r.url) {
 		if r.url.Host == "" || r.url.Port() != "" {
 			return source{}, fmt.Errorf("%w: write %s://BUCKET/KEY, and set the server in "+
-				"spark.hadoop.fs.s3a.endpoint", ErrURL, r.url.Scheme)
+				appconf.HadoopFSS3AEndpointKey, ErrURL, r.url.Scheme)
 		}
 		s3Keys = s3SettingKeys(r.url.Host)
 	}

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/config"
-	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/lib/redact"
 	"github.com/firesteel/firesteel/lib/unpack"
 	"github.com/firesteel/firesteel/worker/python/jobdir"
@@ -18,7 +18,7 @@ import (
 
 // unpackArchives unpacks spark.archives into the driver's directory. It leaves a project to enterJobDir.
 func unpackArchives(p *preparation) error {
-	archives, limits := config.SplitList(p.command.Get("spark.archives")), p.driver.cfg.Archives
+	archives, limits := config.SplitList(p.command.Get(appconf.ArchivesKey)), p.driver.cfg.Archives
 	if len(archives) > limits.Count {
 		return fmt.Errorf("too many archives: spark.archives has %d, and the worker's %s is %d", len(archives),
 			config.KeyArchivesMaxCount, limits.Count)
@@ -67,7 +67,7 @@ func (p *preparation) unpackArchive(archive string, limits unpack.Limits) error 
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(p.dir, path)
 	}
-	isProject := p.kind != server && name == p.command.Get(driverspec.ProjectKey)
+	isProject := p.kind != server && name == p.command.Get(appconf.PythonProjectKey)
 	if isProject && local {
 		p.project = &jobdir.Archive{Path: path, Limits: limits, TempDir: p.dir}
 		return nil

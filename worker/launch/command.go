@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/job/processtag"
 	"github.com/firesteel/firesteel/internal/jvm/classdata"
@@ -237,7 +238,7 @@ func isDir(path string) bool {
 // javaOpts inserts the ids and removes the RPC secret and the passwords of its TLS: a command line can
 // be read by everybody on the machine, an environment cannot.
 func (b commandBuilder) javaOpts() (opts []string, secret string) {
-	const secretKey, useNodeLocal = "spark.authenticate.secret", "spark.ssl.useNodeLocalConf"
+	const secretKey, useNodeLocal = appconf.AuthenticateSecretKey, "spark.ssl.useNodeLocalConf"
 	c := driverspec.Command{JavaOpts: b.Command.JavaOpts}
 	if c.Get(useNodeLocal) == "true" { // Spark: Worker.maybeUpdateSSLSettings
 		c.DeleteFunc(func(key, _ string) bool { return strings.HasPrefix(key, "spark.ssl.") })

@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/machine"
 	"github.com/firesteel/firesteel/lib/redact"
@@ -70,11 +71,11 @@ func prepareClient(p *preparation) (err error) {
 		return err
 	}
 	if p.markerFile != "" {
-		plan.Artifacts = append(plan.Artifacts, clientArtifact{Property: "spark.files", Path: p.markerFile})
+		plan.Artifacts = append(plan.Artifacts, clientArtifact{Property: appconf.FilesKey, Path: p.markerFile})
 	}
 	encoded, err := json.Marshal(plan)
 	p.notice += fmt.Sprintf("Running %s as a client of the Spark Connect server %s.\n\n", filepath.Base(p.userJar),
-		submitted.Get(driverspec.ConnectClientKey))
+		submitted.Get(appconf.ConnectClientKey))
 	if ignored := submitted.IgnoredSettings(); len(ignored) > 0 {
 		p.notice += "Settings not applied: " + strings.Join(ignored, ", ") + ". As with spark-submit, a name must " +
 			"begin with spark., such as spark.hadoop.NAME. The script's builder accepts other names.\n\n"
@@ -115,7 +116,7 @@ func (p *preparation) clientCommandLine() (CommandLine, error) {
 	b, c := p.builder(), &p.command
 	b.cfg.AuthSecret, b.cfg.TLSPasswords = "", nil // a client does not use Spark's RPC
 	env := config.EnvOf(b.environment(""))
-	name := cmp.Or(c.Get("spark.pyspark.driver.python"), c.Get("spark.pyspark.python"), c.Environment[driverPython],
+	name := cmp.Or(c.Get("spark.pyspark.driver.python"), c.Get(appconf.PysparkPythonKey), c.Environment[driverPython],
 		c.Environment[pythonVariable], env[driverPython], env[pythonVariable], pathPython)
 	if strings.Contains(name, "/") && !filepath.IsAbs(name) { // in an unpacked archive
 		name = filepath.Join(p.dir, name)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/worker/workertest"
 )
@@ -33,7 +34,7 @@ func clientOf(t *testing.T, script, session string, properties map[string]string
 		DialGateway: func(context.Context) (net.Conn, <-chan struct{}, error) {
 			return nil, nil, errors.New("no gateway")
 		}}
-	driverspec.CommandOf(&spec.Command).Set(driverspec.ConnectClientKey, "etl")
+	driverspec.CommandOf(&spec.Command).Set(appconf.ConnectClientKey, "etl")
 	return spec
 }
 

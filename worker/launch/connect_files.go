@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/job/serverrelay"
 	"github.com/firesteel/firesteel/lib/hostport"
@@ -30,12 +31,13 @@ import (
 const maxWarnings = 256 << 10
 
 // artifactDirs has the directory of Spark Connect's artifacts for each of driverspec.FileLists.
-var artifactDirs = map[string]string{"spark.jars": "jars/", "spark.files": "files/", "spark.archives": "archives/",
-	pyFilesKey: "pyfiles/"}
+var artifactDirs = map[string]string{appconf.JarsKey: "jars/", appconf.FilesKey: "files/",
+	appconf.ArchivesKey:      "archives/",
+	appconf.SubmitPyFilesKey: "pyfiles/"}
 
 func (a clientArtifact) name() string {
 	name := artifactDirs[a.Property] + filepath.Base(a.Path)
-	if a.Property == "spark.archives" && a.Alias != "" {
+	if a.Property == appconf.ArchivesKey && a.Alias != "" {
 		name += "#" + a.Alias
 	}
 	return name

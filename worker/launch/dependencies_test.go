@@ -10,6 +10,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/worker/python/pyenv"
 	"github.com/firesteel/firesteel/worker/workertest"
@@ -60,7 +61,7 @@ func TestFailedInstallIsNotTheWorkersFault(t *testing.T) {
 	}
 	drivers := newDrivers(t, "", func(c *DriversConfig) { withPython(t, &c.Config) })
 	d := driverSpec(t)
-	d.Command.JavaOpts = []string{"-D" + driverspec.RequirementsKey + "=one", "-Dspark.pyspark.python=python0.1"}
+	d.Command.JavaOpts = []string{"-D" + appconf.PythonRequirementsKey + "=one", "-Dspark.pyspark.python=python0.1"}
 	drivers.Start(d)
 	drivers.expect(fsm.DriverRunning)
 	if r := drivers.expect(fsm.DriverError); !strings.Contains(r.Message, problem) || r.WorkerFault || r.UserFault {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/convert"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/job/lease"
@@ -101,7 +102,7 @@ func (s DriverSpec) MainClass() string {
 
 // validate checks what came over the network, see ExecutorSpec.validate.
 func (s DriverSpec) validate() error {
-	hasProject := driverspec.CommandOf(&s.Command).Get(driverspec.ProjectKey) != ""
+	hasProject := driverspec.CommandOf(&s.Command).Get(appconf.PythonProjectKey) != ""
 	switch {
 	case !workdir.ValidName(s.RunID):
 		return fmt.Errorf("invalid driver ID %q: it is not a valid directory name", s.RunID)
@@ -110,7 +111,7 @@ func (s DriverSpec) validate() error {
 	case s.Job != nil:
 	case s.Command.MainClass == "":
 		return fmt.Errorf("driver %s has no main class to run", s.RunID)
-	case s.Client == nil && driverspec.CommandOf(&s.Command).Get(driverspec.ConnectClientKey) != "":
+	case s.Client == nil && driverspec.CommandOf(&s.Command).Get(appconf.ConnectClientKey) != "":
 		return fmt.Errorf("the master sent no token for the Spark Connect client %s", s.RunID)
 	case s.InOlderCluster && (hasProject || s.Client != nil): // it could run with other files or settings
 		return fmt.Errorf("cannot run driver %s, because the leader or another worker is older than 0.9.0: see "+

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
@@ -35,7 +36,7 @@ func (p *preparation) localizeRemote(resource, key string) (string, error) {
 			path, err = p.fetch(strings.TrimSpace(resource), dir)
 		}
 		// Only the SparkContext of a Java driver opens these, and it may have a connector from the packages.
-		late := key != "spark.jars" && !p.command.RunsSparkSubmit() && p.command.Get(packagesKey) != ""
+		late := key != appconf.JarsKey && !p.command.RunsSparkSubmit() && p.command.Get(appconf.JarsPackagesKey) != ""
 		if err != nil && (connector || late) && p.ctx.Err() == nil {
 			return resource, p.tell("File left to the driver: " + err.Error())
 		} else if err != nil {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/worker/workertest"
 )
 
@@ -37,7 +38,7 @@ func TestFilesThatOnlyTheWorkerCanFetch(t *testing.T) {
 	} {
 		s, dir := driverSpec(t), t.TempDir()
 		s.Resource, s.SparkHome = "s3a://b/app.jar", workertest.FakeHome(t, cmp.Or(c.jar, "other.jar"))
-		s.Command.JavaOpts = []string{"-D" + c.key + "=" + c.given, "-D" + packagesKey + "=" + c.packages}
+		s.Command.JavaOpts = []string{"-D" + c.key + "=" + c.given, "-D" + appconf.JarsPackagesKey + "=" + c.packages}
 		p := preparationOf(t, s, cfg, dir)
 		err := errors.Join(fetchApplication(p), localizeUploads(p))
 		got := regexp.MustCompile(`DIR/\.uploads/\w+`).ReplaceAllString(

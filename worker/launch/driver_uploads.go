@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
@@ -54,7 +55,7 @@ func (p *preparation) localize(resource, key string) (string, error) {
 		}
 	}
 	isLog := strings.HasPrefix(upload.Name, "stdout") || strings.HasPrefix(upload.Name, "stderr")
-	if key == "spark.files" && !isLog {
+	if key == appconf.FilesKey && !isLog {
 		if err := os.Symlink(path, filepath.Join(p.dir, upload.Name)); err != nil && !errors.Is(err, fs.ErrExist) {
 			return "", err
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/job/lease"
 )
@@ -78,7 +79,7 @@ var (
 	// ErrLeaseExpired is the reason why supervised drivers end when the worker has heard from no
 	// master for its lease: they may be launched elsewhere then.
 	ErrLeaseExpired = errors.New("driver lease expired: its worker stopped it after hearing from no leader for " +
-		"spark.firesteel.worker.driverLease")
+		appconf.WorkerDriverLeaseKey)
 )
 
 // Start launches a run of a driver and returns at once. If the run is known already, nothing is

@@ -4,13 +4,14 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
 // droppedEnvNotice returns the paragraph of a driver's log that names the submitter's variables that the
 // master dropped, or "" if there are none.
 func (s DriverSpec) droppedEnvNotice() string {
-	names := driverspec.CommandOf(&s.Command).Get(driverspec.DroppedEnvKey)
+	names := driverspec.CommandOf(&s.Command).Get(appconf.DroppedEnvKey)
 	if names == "" {
 		return ""
 	}

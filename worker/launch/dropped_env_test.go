@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/worker/workertest"
 )
 
@@ -14,7 +14,7 @@ func TestDriverLogNamesDroppedVariables(t *testing.T) {
 	t.Parallel()
 	f := newDrivers(t, `exit 0`, nil)
 	s := driverSpec(t)
-	s.Command.JavaOpts = []string{"-D" + driverspec.DroppedEnvKey + "=HADOOP_CONF_DIR,https_proxy"}
+	s.Command.JavaOpts = []string{"-D" + appconf.DroppedEnvKey + "=HADOOP_CONF_DIR,https_proxy"}
 	f.Start(s)
 	f.expect(fsm.DriverRunning)
 	f.expect(fsm.DriverFinished)

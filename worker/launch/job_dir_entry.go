@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/job/eventlog"
 	"github.com/firesteel/firesteel/worker/python/jobdir"
@@ -21,14 +22,14 @@ const outsideScriptDir = "firesteel-script"
 // enterJobDir installs a driver's project or its uploads in its job directory, and makes the driver run there.
 func enterJobDir(p *preparation) error {
 	c := &p.command
-	project := c.Get(driverspec.ProjectKey)
-	requested := cmp.Or(c.Get(driverspec.JobDirKey), driverspec.FreshJobDir)
+	project := c.Get(appconf.PythonProjectKey)
+	requested := cmp.Or(c.Get(appconf.JobDirKey), driverspec.FreshJobDir)
 	if project == "" && !p.driver.spec.HasJobDir && requested == driverspec.FreshJobDir {
 		return nil
 	}
 	isValid := filepath.IsLocal(project) && filepath.Clean(project) != "."
 	if project != "" && !isValid {
-		return fmt.Errorf("invalid %s %q: submit the project again with --project", driverspec.ProjectKey, project)
+		return fmt.Errorf("invalid %s %q: submit the project again with --project", appconf.PythonProjectKey, project)
 	}
 	dir, err := p.chooseJobDir()
 	if err != nil {

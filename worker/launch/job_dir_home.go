@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/worker/python/jobdir"
 	"github.com/firesteel/firesteel/worker/sandbox/mountcall"
 )
@@ -48,7 +49,7 @@ func (p *preparation) addToHome(source jobdir.Source, files []string) error {
 
 // archiveAliases returns the paths in the work directory that a driver's archives have named.
 func (p *preparation) archiveAliases() (names []string) {
-	for _, archive := range config.SplitList(p.command.Get("spark.archives")) {
+	for _, archive := range config.SplitList(p.command.Get(appconf.ArchivesKey)) {
 		if _, alias, _ := strings.Cut(archive, "#"); filepath.IsLocal(alias) && isDir(filepath.Join(p.dir, alias)) {
 			names = append(names, filepath.Clean(alias))
 		}

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/test/harness/spark"
@@ -204,21 +205,21 @@ const runScript = `while [ $# -gt 0 ] && [ "$1" != org.apache.spark.deploy.worke
 
 func (c *scriptCluster) spec(run int, packed packedProject) DriverSpec {
 	properties := map[string]string{"spark.archives": strings.TrimPrefix(packed.Attributes+","+packed.Archive, ",")}
-	for _, key := range []string{driverspec.ProjectKey, driverspec.ProjectPathKey, driverspec.ProjectScriptDirKey} {
+	for _, key := range []string{appconf.PythonProjectKey, driverspec.ProjectPathKey, driverspec.ProjectScriptDirKey} {
 		properties[key] = packed.Properties[key]
 	}
 	if c.lone {
 		clear(properties)
 	}
 	if c.jobDir != "" {
-		properties[driverspec.JobDirKey] = c.jobDir
+		properties[appconf.JobDirKey] = c.jobDir
 	}
 	spec := clientOf(c.t, "", "", properties)
 	spec.Resource, spec.UserDir = "file:"+packed.script, "users/ana"
 	spec.HasJobDir, spec.HasJobBase, spec.ServerDir = true, true, serverDir
 	if !c.connect {
 		spec.Client, spec.ServerDir = nil, ""
-		driverspec.CommandOf(&spec.Command).Delete(driverspec.ConnectClientKey)
+		driverspec.CommandOf(&spec.Command).Delete(appconf.ConnectClientKey)
 	}
 	if spec.RunID = fmt.Sprint("driver-", run); !c.oneDriver {
 		spec.ID = spec.RunID

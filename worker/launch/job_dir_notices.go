@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/lib/shell"
 	"github.com/firesteel/firesteel/worker/python/jobdir"
@@ -36,7 +36,7 @@ func (p *preparation) startNotice(d jobDir, source jobdir.Source, e jobdir.Enter
 		"It also has hidden entries of Firesteel, such as " + storage.JobState + ".",
 		"A relative path in a UDF is in its executor's work directory instead, which cleanup deletes.",
 		p.homeNotice(d)}
-	hasProject := p.command.Get(driverspec.ProjectKey) != ""
+	hasProject := p.command.Get(appconf.PythonProjectKey) != ""
 	if !hasProject { // only a project has the times of its files
 		e.Undated = nil
 	}
@@ -87,7 +87,7 @@ func (p *preparation) logOutput(d jobDir) error {
 	}
 	if p.driver.spec.Scheduled && !d.Lasting {
 		line("WARN", "The next run of this schedule will not see the files that this run has written. To share "+
-			"them, update the schedule with --unset %s; see docs/user-guide/job-files.md.", driverspec.JobDirKey)
+			"them, update the schedule with --unset %s; see docs/user-guide/job-files.md.", appconf.JobDirKey)
 	}
 	host := p.commandConfig().Identity.Host
 	source := shell.Quote("storage:" + d.inStorage())

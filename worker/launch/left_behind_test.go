@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/test/harness/spark"
@@ -163,7 +164,7 @@ func TestExecutorWithItsOwnCopyFailsForAFileThatWasLeftBehind(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), "python3", "-c", "import firesteel_left_behind\n"+leftBehindHeader+
 		`print(total(Path(os.environ["FIRESTEEL_PROJECT"]).glob("days/*.csv")))`)
 	cmd.Dir = l.dir + "/executor"
-	cmd.Env = append(l.env, projectVariable+"="+filepath.Join(cmd.Dir, packed.Properties[driverspec.ProjectKey]))
+	cmd.Env = append(l.env, projectVariable+"="+filepath.Join(cmd.Dir, packed.Properties[appconf.PythonProjectKey]))
 	out, err := cmd.CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "File not sent with the project: days/2.csv") {
 		t.Errorf("error = %v, want a failure that names days/2.csv; output:\n%s", err, out)

@@ -11,18 +11,17 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/job/pyzip"
 	"github.com/firesteel/firesteel/lib/redact"
 )
 
-const pyFilesKey = "spark.submit.pyFiles"
-
 // packModules gives the wheels and directories in --py-files the form that Spark imports from: a zip file.
 func packModules(p *preparation) error {
 	var items []string
 	changed := false
-	for i, item := range config.SplitList(p.command.Get(pyFilesKey)) {
+	for i, item := range config.SplitList(p.command.Get(appconf.SubmitPyFilesKey)) {
 		zip, err := p.zipOf(item, filepath.Join(p.dir, uploadsDir, "py"+strconv.Itoa(i)))
 		if err != nil {
 			return fmt.Errorf("cannot use %s of --py-files: %w", redact.URL(item), err)
@@ -37,7 +36,7 @@ func packModules(p *preparation) error {
 		}
 	}
 	if changed {
-		p.command.Replace(pyFilesKey, strings.Join(items, ","))
+		p.command.Replace(appconf.SubmitPyFilesKey, strings.Join(items, ","))
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/worker/process/supervisor"
@@ -13,7 +14,7 @@ func TestOlderClusterRunsNeitherProjectsNorConnectClients(t *testing.T) {
 	t.Parallel()
 	plain := DriverSpec{RunID: "run", MemoryMiB: 1, SparkHome: "home", Command: messages.Command{MainClass: "Main"}}
 	project, client := plain, plain
-	driverspec.CommandOf(&project.Command).Set(driverspec.ProjectKey, "p")
+	driverspec.CommandOf(&project.Command).Set(appconf.PythonProjectKey, "p")
 	client.Client = &ClientSpec{}
 	for name, spec := range map[string]DriverSpec{"plain": plain, "project": project, "client": client} {
 		if err := spec.validate(); err != nil {

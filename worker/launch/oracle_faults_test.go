@@ -15,6 +15,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/worker/workertest"
@@ -41,7 +42,7 @@ var launchFaults = map[string][]fault{
 	"keepCollector":          nil,
 	"fetchApplication":       slices.Concat(downloads(asResource), uploads(asResource), objects(), []fault{fullDisk}),
 	"localizeUploads":        append(uploads(inList("spark.files")), fullDisk),
-	"packModules":            append(downloads(inList(pyFilesKey)), fullDisk),
+	"packModules":            append(downloads(inList(appconf.SubmitPyFilesKey)), fullDisk),
 	"addLossReporter":        {fullDisk},
 	"addUIFilter":            {fullDisk},
 	"unpackArchives":         append(downloads(inList("spark.archives")), fullDisk),
@@ -156,7 +157,7 @@ func indexes() (all []fault) {
 		f.use = func(c *oracleCluster) {
 			c.publish(oracleWheel, wheelContent(c))
 			c.files["/simple/rules/"] = []byte(`<a href="/` + oracleWheel + `">` + oracleWheel + `</a>`)
-			c.set(driverspec.RequirementsKey, "--index-url "+c.server+"/simple\nrules")
+			c.set(appconf.PythonRequirementsKey, "--index-url "+c.server+"/simple\nrules")
 		}
 		all = append(all, f)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 const (
@@ -71,11 +72,11 @@ func (p *preparation) isHistoryServer() bool {
 func (p *preparation) memorySetting() string {
 	switch {
 	case p.executor != nil:
-		return "spark.executor.memory"
+		return appconf.ExecutorMemoryKey
 	case p.isHistoryServer():
-		return "spark.firesteel.history.memory"
+		return appconf.HistoryMemoryKey
 	}
-	return "spark.driver.memory"
+	return appconf.DriverMemoryKey
 }
 
 // heapAdvice describes a heap that was too small.

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/jvm/jars"
 	"github.com/firesteel/firesteel/lib/delay"
@@ -19,7 +20,6 @@ import (
 )
 
 const (
-	packagesKey = "spark.jars.packages"
 	// ivyHomeProperty is Ivy's directory, unless spark.jars.ivy or a settings file has another.
 	ivyHomeProperty = "ivy.home"
 	ivyHomeDir      = ".firesteel-ivy" // in the driver's directory
@@ -29,7 +29,7 @@ const (
 // SparkSubmit does that by itself.
 func sendPackages(p *preparation) error {
 	c := &p.command
-	if strings.TrimSpace(c.Get(packagesKey)) == "" || c.RunsSparkSubmit() || !c.Wrap(jars.Packages.Class) {
+	if strings.TrimSpace(c.Get(appconf.JarsPackagesKey)) == "" || c.RunsSparkSubmit() || !c.Wrap(jars.Packages.Class) {
 		return nil
 	}
 	return p.addJar(".firesteel-packages.jar", jars.Packages)
@@ -65,10 +65,10 @@ func (p *preparation) hasIvyHome() bool {
 // a UID may be reused, but not with the same secret. The same coordinates can differ between repositories.
 func (p *preparation) ivyUse() ivycache.Use {
 	c := driverspec.CommandOf(&p.driver.spec.Command)
-	packages := strings.Join(slices.Sorted(strings.SplitSeq(c.Get(packagesKey), ",")), ",")
+	packages := strings.Join(slices.Sorted(strings.SplitSeq(c.Get(appconf.JarsPackagesKey), ",")), ",")
 	return ivycache.Use{Home: filepath.Join(p.dir, ivyHomeDir), Account: p.runAs, Identity: []string{
-		p.owner, p.ownerSecret, p.sparkHome, packages, c.Get("spark.jars.repositories"),
-		c.Get("spark.jars.ivySettings"),
+		p.owner, p.ownerSecret, p.sparkHome, packages, c.Get(appconf.JarsRepositoriesKey),
+		c.Get(appconf.JarsIvySettingsKey),
 	}}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/lib/cachedir"
 	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/worker/fetch/ivycache"
@@ -29,7 +30,8 @@ func TestPackagesAreCachedForTheirOwner(t *testing.T) {
 	cache := &ivycache.Cache{Dir: filepath.Join(t.TempDir(), "packages"), MaxBytes: 1 << 20, Log: workertest.Silent()}
 	f := newDrivers(t, resolveScript, func(c *DriversConfig) { c.Accounts, c.Packages = accountsOf(t), cache })
 	first := driverSpec(t)
-	first.Owner, first.OwnerSecret, first.Command.JavaOpts = "alice", "1", []string{"-D" + packagesKey + "=a:b:1,c:d:1"}
+	first.Owner, first.OwnerSecret, first.Command.JavaOpts = "alice", "1",
+		[]string{"-D" + appconf.JarsPackagesKey + "=a:b:1,c:d:1"}
 	running := first
 	running.Command.Environment = map[string]string{"STAY": "1"}
 	f.Start(running)
@@ -53,7 +55,8 @@ func TestPackagesAreCachedForTheirOwner(t *testing.T) {
 	} {
 		s := first
 		s.ID, s.RunID = fmt.Sprint("driver-", i+2), fmt.Sprint("driver-", i+2)
-		s.Owner, s.OwnerSecret, s.Command.JavaOpts = c.owner, c.secret, []string{"-D" + packagesKey + "=" + c.packages}
+		s.Owner, s.OwnerSecret, s.Command.JavaOpts = c.owner, c.secret,
+			[]string{"-D" + appconf.JarsPackagesKey + "=" + c.packages}
 		f.Start(s)
 		f.expect(fsm.DriverRunning)
 		f.expect(fsm.DriverFinished)

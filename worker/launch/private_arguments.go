@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/spark/auth"
 )
@@ -62,7 +63,7 @@ func hasPrivateArguments(line CommandLine, secret *regexp.Regexp, level privacy)
 // Requirements always do: some package indexes have a token in the path of their URL.
 func isPrivate(arg, shown string) bool {
 	key, _, _ := strings.Cut(arg, "=")
-	return shown != arg && arg != auth.SecretPlaceholder || strings.HasSuffix(key, driverspec.RequirementsKey) ||
+	return shown != arg && arg != auth.SecretPlaceholder || strings.HasSuffix(key, appconf.PythonRequirementsKey) ||
 		strings.HasSuffix(key, driverspec.RequirementsVariable)
 }
 

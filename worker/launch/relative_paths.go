@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
@@ -26,7 +27,7 @@ func watchRelativePaths(p *preparation) error {
 		}
 	}
 	python := filepath.Join(p.dir, storagePythonDir)
-	isPinned := p.command.Get(driverspec.PathBaseKey) == driverspec.ServerBase
+	isPinned := p.command.Get(appconf.PathBaseKey) == driverspec.ServerBase
 	if isPinned || !p.driver.spec.HasJobBase {
 		if err := os.WriteFile(filepath.Join(python, twoBasesFile), nil, 0o600); err != nil {
 			return err

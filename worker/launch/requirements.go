@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/rpc/token"
 	"github.com/firesteel/firesteel/spark/auth"
@@ -39,10 +40,10 @@ const (
 // needOf returns the environment that the properties of a driver or a session describe.
 func needOf(properties map[string]string) pyenv.Need {
 	get := func(key string) string { return strings.TrimSpace(properties[key]) }
-	version := get(driverspec.PythonVersionKey)
-	return pyenv.Need{Requirements: cmp.Or(get(driverspec.RequirementsKey), get(forExecutors+requirementsVariable)),
-		Values: driverspec.RequirementsValues(properties), Resolved: get(driverspec.ResolvedKey) == "true",
-		Interpreter: get(driverspec.InterpreterKey), Version: version, VersionRequested: version != ""}
+	version := get(appconf.PythonVersionKey)
+	return pyenv.Need{Requirements: cmp.Or(get(appconf.PythonRequirementsKey), get(forExecutors+requirementsVariable)),
+		Values: driverspec.RequirementsValues(properties), Resolved: get(appconf.PythonResolvedKey) == "true",
+		Interpreter: get(appconf.PysparkPythonKey), Version: version, VersionRequested: version != ""}
 }
 
 // installRequirements activates the virtual environment of a process that needs one.
@@ -77,7 +78,7 @@ func installDriverRequirements(p *preparation) error {
 	variables := map[string]string{versionVariable: need.Version}
 	if env.Dir != "" {
 		maps.Copy(variables, map[string]string{requirementsVariable: requirements, pythonVariable: need.Interpreter,
-			resolvedVariable: properties[driverspec.ResolvedKey], pinsVariable: env.Pins})
+			resolvedVariable: properties[appconf.PythonResolvedKey], pinsVariable: env.Pins})
 		for name, value := range need.Values {
 			variables[driverspec.RequirementsSecretVariable+name] = value
 		}
@@ -89,7 +90,7 @@ func installDriverRequirements(p *preparation) error {
 	}
 	if env.Dir != "" && p.kind != server { // a server reads only the variables
 		// These two override the variables, and the worker's spark-defaults.conf may set them.
-		c.Set(driverspec.InterpreterKey, pathPython)
+		c.Set(appconf.PysparkPythonKey, pathPython)
 		c.Set(driverPythonKey, c.Environment[driverPythonVariable])
 	}
 	return nil

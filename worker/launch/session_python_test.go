@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/config"
-	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/worker/python/pyenv"
 	"github.com/firesteel/firesteel/worker/workertest"
 )
@@ -29,7 +29,7 @@ func TestSessionsOfOneProcessHaveTheirOwnPackages(t *testing.T) {
 	}
 	wheels, dir := workertest.Wheels(t, "one", "two"), p.command.Environment[sessionPythonVariable]
 	run := func(name string) string {
-		request, _ := json.Marshal(map[string]string{driverspec.RequirementsKey: wheels + name})
+		request, _ := json.Marshal(map[string]string{appconf.PythonRequirementsKey: wheels + name})
 		script := exec.CommandContext(t.Context(), "sh", filepath.Join(dir, "session.sh"), "-c",
 			"from importlib.util import find_spec; print(*filter(find_spec, ['one', 'two']))")
 		script.Env = []string{"PATH=" + os.Getenv("PATH"), sessionPythonVariable + "=" + dir, "PYTHONPATH=" + dir,

@@ -81,8 +81,9 @@ func (p *preparation) keepListsOfScript() {
 	}
 	defaults, _ := config.ReadSiteDefaults(p.siteDefaultsFile()) // spark-submit reports an error
 	p.joinLists(defaults)
-	if _, isSet := c.Properties()[pluginsKey]; !isSet && defaults[pluginsKey] != "" {
-		c.Set(pluginsKey, defaults[pluginsKey])
+	if _, isSet := c.Properties()[appconf.PluginsDefaultListKey]; !isSet &&
+		defaults[appconf.PluginsDefaultListKey] != "" {
+		c.Set(appconf.PluginsDefaultListKey, defaults[appconf.PluginsDefaultListKey])
 	}
 }
 
@@ -131,7 +132,7 @@ func addHistoryOptions(p *preparation) error {
 
 // dropBuiltInDefaults removes the built-in defaults of a server for which the site has its own value.
 func dropBuiltInDefaults(c *driverspec.Command, site map[string]string) {
-	const executorCores, taskCPUs = "spark.executor.cores", "spark.task.cpus"
+	const executorCores, taskCPUs = appconf.ExecutorCoresKey, appconf.TaskCPUsKey
 	for key := range strings.SplitSeq(c.Get(serverjar.DefaultsProperty), ",") {
 		if _, set := site[key]; set || key == executorCores && sharesResources(c, site) {
 			c.Delete(key)
@@ -160,13 +161,13 @@ func setSiteDefault(c *driverspec.Command, key, value string, isServer bool) {
 	c.SetDefault(key, value)
 	variable, isVariable := strings.CutPrefix(key, driverspec.DriverEnvPrefix)
 	switch {
-	case key == "spark.driver.extraJavaOptions", key == "spark.driver.defaultJavaOptions":
+	case key == appconf.DriverExtraJavaOptionsKey, key == appconf.DriverDefaultJavaOptionsKey:
 		c.JavaOpts = append(driverspec.SplitCommand(value), c.JavaOpts...)
-	case key == "spark.driver.extraClassPath":
+	case key == appconf.DriverExtraClassPathKey:
 		c.ClassPath = slices.Concat(c.ClassPath, filepath.SplitList(value))
-	case key == "spark.driver.extraLibraryPath":
+	case key == appconf.DriverExtraLibraryPathKey:
 		c.LibraryPath = slices.Concat(c.LibraryPath, filepath.SplitList(value))
-	case key == "spark.pyspark.python" && isServer:
+	case key == appconf.PysparkPythonKey && isServer:
 		variable, isVariable = pythonVariable, true
 	}
 	if _, set := c.Environment[variable]; isVariable && variable != "" && !set {

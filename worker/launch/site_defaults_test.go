@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/jvm/jars"
 	"github.com/firesteel/firesteel/internal/jvm/serverjar"
@@ -94,7 +95,7 @@ func TestHistoryServerGetsOnlyStorageDefaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := map[string]string{"spark.hadoop.fs.a": "site", "spark.hadoop.fs.b": "option", "spark.hadoop.fs.c": "own",
-		packagesKey: "a:b:1", "spark.driver.extraClassPath": "/a.jar", config.KeySparkDefaults: "true"}
+		appconf.JarsPackagesKey: "a:b:1", "spark.driver.extraClassPath": "/a.jar", config.KeySparkDefaults: "true"}
 	if !maps.Equal(p.command.Properties(), want) || !slices.Equal(p.command.ClassPath, []string{"/a.jar"}) {
 		t.Errorf("got %+v", p.command)
 	}
@@ -109,7 +110,7 @@ func TestOwnAdditionsKeepTheListsOfTheWorkersFile(t *testing.T) {
 	const project = "file:/p.zip#" + driverspec.ProjectPrefix + "1"
 	conf := t.TempDir()
 	workertest.WriteFile(t, filepath.Join(conf, "spark-defaults.conf"),
-		"spark.jars /site.jar\nspark.archives /site.zip\n"+pluginsKey+" site.Plugin\n", 0o644)
+		"spark.jars /site.jar\nspark.archives /site.zip\n"+appconf.PluginsDefaultListKey+" site.Plugin\n", 0o644)
 	var cfg DriversConfig
 	cfg.Env = config.Env{"SPARK_CONF_DIR": conf}
 	for _, c := range []struct{ resource, key, own, want string }{
@@ -131,7 +132,7 @@ func TestOwnAdditionsKeepTheListsOfTheWorkersFile(t *testing.T) {
 		if got := p.command.Get(c.key); got != c.want {
 			t.Errorf("%s = %q for a submission with %q, want %q", c.key, got, c.own, c.want)
 		}
-		if got, want := p.command.Get(pluginsKey), "site.Plugin,"+jars.Catalog.Class; got != want {
+		if got, want := p.command.Get(appconf.PluginsDefaultListKey), "site.Plugin,"+jars.Catalog.Class; got != want {
 			t.Errorf("plugins of %s = %q, want %q", c.resource, got, want)
 		}
 	}
@@ -140,7 +141,7 @@ func TestOwnAdditionsKeepTheListsOfTheWorkersFile(t *testing.T) {
 func TestWorkersFileDoesNotMoveAKeptCatalog(t *testing.T) {
 	t.Parallel()
 	conf := t.TempDir()
-	workertest.WriteFile(t, filepath.Join(conf, "spark-defaults.conf"), teamcatalog.WarehouseKey+" /site\n", 0o644)
+	workertest.WriteFile(t, filepath.Join(conf, "spark-defaults.conf"), appconf.SQLWarehouseDirKey+" /site\n", 0o644)
 	var cfg DriversConfig
 	cfg.Env = config.Env{"SPARK_CONF_DIR": conf}
 	for kept, want := range map[string]string{"sales": "", "": "/site"} {
@@ -148,7 +149,7 @@ func TestWorkersFileDoesNotMoveAKeptCatalog(t *testing.T) {
 		spec.Command.JavaOpts = []string{driverspec.Option(config.KeySparkDefaults, "true"),
 			driverspec.Option(teamcatalog.KeptProperty, kept)}
 		p := preparationOf(t, spec, cfg, t.TempDir())
-		if err := addSiteDefaults(p); err != nil || p.command.Get(teamcatalog.WarehouseKey) != want {
+		if err := addSiteDefaults(p); err != nil || p.command.Get(appconf.SQLWarehouseDirKey) != want {
 			t.Errorf("kept catalog %q: options = %q, %v; want the warehouse %q", kept, p.command.JavaOpts, err, want)
 		}
 	}

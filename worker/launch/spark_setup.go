@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/job/traceback"
 	"github.com/firesteel/firesteel/lib/redact"
@@ -129,7 +130,7 @@ func showsDNSOutage(ctx context.Context, exception string) bool {
 
 // repositoryOutage returns the first line in which Ivy reports an unavailable repository, or "".
 func repositoryOutage(ctx context.Context, c *driverspec.Command, log string) string {
-	hasOwnRepository := c.Get("spark.jars.repositories") != ""
+	hasOwnRepository := c.Get(appconf.JarsRepositoriesKey) != ""
 	for _, line := range ivyProblem.FindAllString(log, -1) {
 		isDefault := defaultRepository.MatchString(line)
 		if hasOwnRepository && isDefault {

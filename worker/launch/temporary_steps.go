@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/lib/diskspace"
 	"github.com/firesteel/firesteel/spark/messages"
@@ -118,6 +119,6 @@ func (p *preparation) taskScratch(appDirs []string) (dirs []string) {
 // directories, where other accounts could read its blocks, and where they would outlast a kill.
 func (p *preparation) usesWorkerScratch() bool {
 	b := p.builder()
-	dirs := cmp.Or(b.getenv("SPARK_LOCAL_DIRS"), p.command.Get("spark.local.dir"))
+	dirs := cmp.Or(b.getenv("SPARK_LOCAL_DIRS"), p.command.Get(appconf.LocalDirKey))
 	return dirs != "" && dirs == strings.Join(p.driver.cfg.LocalDirs, ",")
 }

@@ -4,13 +4,14 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/jvm/jars"
 	"github.com/firesteel/firesteel/internal/jvm/uifilter"
 )
 
 // addUIFilter makes a driver's web UI require its UIToken. A driver with filters of its own keeps those instead.
 func addUIFilter(p *preparation) error {
-	const key = "spark.ui.filters"
+	const key = appconf.UIFiltersKey
 	c, filter := &p.command, jars.UIFilter
 	// A driver that submits another one with its own settings passes on its filter, which may be the class for
 	// another Spark version.

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/worker/launch"
 )
@@ -28,11 +29,11 @@ func commandLine(cfg Config, dir string) (launch.CommandLine, error) {
 	if err != nil {
 		return launch.CommandLine{}, err
 	}
-	settings["spark.shuffle.service.enabled"] = "true"
-	settings["spark.shuffle.service.port"] = strconv.Itoa(cfg.Settings.Port)
-	settings["spark.local.dir"] = dir // of the database of registered executors
-	secret := cmp.Or(cfg.AuthSecret, settings["spark.authenticate.secret"])
-	delete(settings, "spark.authenticate.secret")
+	settings[appconf.ShuffleServiceEnabledKey] = "true"
+	settings[appconf.ShuffleServicePortKey] = strconv.Itoa(cfg.Settings.Port)
+	settings[appconf.LocalDirKey] = dir // of the database of registered executors
+	secret := cmp.Or(cfg.AuthSecret, settings[appconf.AuthenticateSecretKey])
+	delete(settings, appconf.AuthenticateSecretKey)
 	if err := writeProperties(filepath.Join(dir, "spark-defaults.conf"), settings); err != nil {
 		return launch.CommandLine{}, fmt.Errorf("settings of the shuffle service: %w", err)
 	}

@@ -2,9 +2,6 @@ package appconf
 
 import "strings"
 
-// ImplementationKey selects Hive's catalog, or one in memory.
-const ImplementationKey = "spark.sql.catalogImplementation"
-
 // SelectsTables reports whether a property can change which table a name means.
 func SelectsTables(key string) bool {
 	trait := rowOf(key).trait
@@ -18,7 +15,7 @@ func LocateTables(properties map[string]string) bool {
 			return true
 		}
 	}
-	return properties[ImplementationKey] == "in-memory"
+	return properties[SQLCatalogImplementationKey] == "in-memory"
 }
 
 // HaveExternalMetastore reports whether the location of tables is a service, which several JVMs can use at once.
@@ -26,5 +23,5 @@ func HaveExternalMetastore(properties map[string]string) bool {
 	url := strings.TrimSpace(properties["spark.hadoop.javax.jdo.option.ConnectionURL"])
 	embedded := strings.HasPrefix(url, "jdbc:derby:") && !strings.HasPrefix(url, "jdbc:derby://")
 	hasDatabase := url != "" && !embedded
-	return hasDatabase || properties["spark.hadoop.hive.metastore.uris"]+properties["spark.hive.metastore.uris"] != ""
+	return hasDatabase || properties[HadoopHiveMetastoreURIsKey]+properties["spark.hive.metastore.uris"] != ""
 }

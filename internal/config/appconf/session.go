@@ -41,9 +41,6 @@ func Spelling(key string) (name string, ok bool) {
 	return "", false
 }
 
-// ConnectClientKey makes a submission a Spark Connect job. Its value is the name of the server.
-const ConnectClientKey = "spark.firesteel.connect.client"
-
 // ofConnectClient configure the process of a driver that is a Connect client, or who may read its logs.
 var ofConnectClient names = strings.Fields(`
 	spark.master spark.submit.deployMode spark.driver.cores spark.driver.memory spark.driver.memoryOverhead

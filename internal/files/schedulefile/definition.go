@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
@@ -71,8 +72,8 @@ func check(s *fsm.ScheduleSpec) (key string, err error) {
 	case s.Size() > fsm.MaxScheduleBytes:
 		return "name", fmt.Errorf("definition too large: it has %d bytes, and the limit is %d; put large values "+
 			"into an uploaded file", s.Size(), fsm.MaxScheduleBytes)
-	case s.Properties[driverspec.IdempotencyProperty] != "":
-		return "conf", fmt.Errorf("%s cannot be combined with a schedule", driverspec.IdempotencyProperty)
+	case s.Properties[appconf.IdempotencyKey] != "":
+		return "conf", fmt.Errorf("%s cannot be combined with a schedule", appconf.IdempotencyKey)
 	}
 	_, err = Request(s, time.Time{})
 	return "app", err

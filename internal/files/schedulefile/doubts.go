@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/files/crontime"
 )
 
@@ -61,7 +62,7 @@ func doubts(s *fsm.ScheduleSpec) (all []crontime.Doubt) {
 			add(false, "%s is passed to the application: a flag of the schedule must precede it", flag)
 		}
 	}
-	if strings.EqualFold(s.Properties["spark.driver.supervise"], "true") {
+	if strings.EqualFold(s.Properties[appconf.DriverSuperviseKey], "true") {
 		add(false, "a supervised driver is restarted until it succeeds, so its failures are neither retried nor "+
 			"reported: use --retries instead, or set --time-limit")
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/config/secretref"
-	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/job/jobconf"
 )
 
@@ -131,7 +130,7 @@ func usesOfSchedule(s *fsm.State, site jobconf.Site, sc *fsm.Schedule) uses {
 		a.Groups = owner.Groups()
 	}
 	a.Queue = queueOf(s, a, properties)
-	u := usesOf(s, a, properties[driverspec.ConnectClientKey] == "")
+	u := usesOf(s, a, properties[appconf.ConnectClientKey] == "")
 	for _, group := range followedGroups(s, sc, catalog) {
 		u[Record{Kind: GroupDefault, Name: group}] = true
 	}

@@ -11,10 +11,6 @@ import (
 	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
-// ConnectClientKey makes a driver run its Python script as a client of its owner's Spark Connect server. The
-// value is the name of the server.
-const ConnectClientKey = appconf.ConnectClientKey
-
 // ClientCheckPath is where a gateway responds with 204 No Content. A worker of 0.9.0 waits for that before it starts
 // a script.
 const ClientCheckPath = "/firesteel/check"
@@ -66,7 +62,7 @@ func (c *Command) ScriptArguments() (args []string, ok bool) {
 func SessionSettings(properties map[string]string) map[string]string {
 	settings := maps.Clone(properties)
 	maps.DeleteFunc(settings, func(key, _ string) bool {
-		isOfDirectory := key == JobDirKey || key == PathBaseKey
+		isOfDirectory := key == appconf.JobDirKey || key == appconf.PathBaseKey
 		return slices.Contains(FileLists, key) || isOfDirectory || appconf.IsOfConnectClient(key)
 	})
 	return settings

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/spark/messages"
 )
 
@@ -31,22 +32,22 @@ func (r *Request) Describe(masters string, lookup func(string) (string, bool)) (
 	if r.Description != nil {
 		d := *r.Description
 		d.Tree = nil // encoded from the fields
-		CommandOf(&d.Command).Delete(IdempotencyProperty)
-		CommandOf(&d.Command).SetOption("spark.master", DriverMaster(r.Properties["spark.master"], masters))
+		CommandOf(&d.Command).Delete(appconf.IdempotencyKey)
+		CommandOf(&d.Command).SetOption(appconf.MasterKey, DriverMaster(r.Properties[appconf.MasterKey], masters))
 		return &d, nil
 	}
 	properties, environment := fill(r.Properties, lookup), fill(r.Environment, lookup)
-	properties["spark.master"] = DriverMaster(properties["spark.master"], masters)
-	delete(properties, IdempotencyProperty) // it belongs to this submission, not to those that the driver makes
-	delete(environment, "SPARK_LOCAL_IP")   // of the client's host
+	properties[appconf.MasterKey] = DriverMaster(properties[appconf.MasterKey], masters)
+	delete(properties, appconf.IdempotencyKey) // it belongs to this submission, not to those that the driver makes
+	delete(environment, "SPARK_LOCAL_IP")      // of the client's host
 	delete(environment, "SPARK_LOCAL_HOSTNAME")
 	d := &messages.DriverDescription{JarURL: r.AppResource, MemoryMB: defaultMemoryMB, Cores: defaultCores,
-		Supervise: strings.EqualFold(properties["spark.driver.supervise"], "true")}
+		Supervise: strings.EqualFold(properties[appconf.DriverSuperviseKey], "true")}
 	var err error
 	if d.Cores, err = cores(properties); err != nil {
 		return nil, err
 	}
-	if v, ok := properties["spark.driver.memory"]; ok {
+	if v, ok := properties[appconf.DriverMemoryKey]; ok {
 		if d.MemoryMB, err = config.ParseMemoryMiB(plainSize(v)); err != nil {
 			return nil, &PropertyError{Exception: numberFormat, Message: err.Error()}
 		}
@@ -57,8 +58,8 @@ func (r *Request) Describe(masters string, lookup func(string) (string, bool)) (
 	d.Command = messages.Command{
 		MainClass: DriverWrapper, Arguments: append([]string{workerURL, userJar}, r.program(properties)...),
 		Environment: environment,
-		ClassPath:   paths(properties["spark.driver.extraClassPath"]),
-		LibraryPath: paths(properties["spark.driver.extraLibraryPath"]), JavaOpts: javaOptions(properties),
+		ClassPath:   paths(properties[appconf.DriverExtraClassPathKey]),
+		LibraryPath: paths(properties[appconf.DriverExtraLibraryPathKey]), JavaOpts: javaOptions(properties),
 	}
 	return d, nil
 }
@@ -90,7 +91,7 @@ func (r *Request) program(properties map[string]string) []string {
 	for _, k := range slices.Sorted(maps.Keys(properties)) {
 		// Settings of this driver's process and its submission do not apply to the inner
 		// spark-submit.
-		if k != "spark.submit.deployMode" && !strings.HasPrefix(k, "spark.driver.resource.") {
+		if k != appconf.SubmitDeployModeKey && !strings.HasPrefix(k, "spark.driver.resource.") {
 			out = append(out, "--conf", k+"="+properties[k])
 		}
 	}
@@ -125,7 +126,7 @@ func fill(in map[string]string, lookup func(string) (string, bool)) map[string]s
 }
 
 func cores(properties map[string]string) (int, error) {
-	v, ok := properties["spark.driver.cores"]
+	v, ok := properties[appconf.DriverCoresKey]
 	if !ok {
 		return defaultCores, nil
 	}
@@ -177,8 +178,8 @@ func javaOptions(properties map[string]string) []string {
 	for _, k := range slices.Sorted(maps.Keys(properties)) {
 		out = append(out, "-D"+k+"="+properties[k])
 	}
-	out = append(out, SplitCommand(properties["spark.driver.defaultJavaOptions"])...)
-	return append(out, SplitCommand(properties["spark.driver.extraJavaOptions"])...)
+	out = append(out, SplitCommand(properties[appconf.DriverDefaultJavaOptionsKey])...)
+	return append(out, SplitCommand(properties[appconf.DriverExtraJavaOptionsKey])...)
 }
 
 func paths(list string) []string {

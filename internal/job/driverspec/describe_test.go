@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/spark/messages"
 )
 
@@ -65,7 +66,7 @@ func TestDriverGetsAllMastersAndNothingOfItsClient(t *testing.T) {
 	t.Parallel()
 	for named, want := range map[string]string{"spark://m1:7077": allMasters, "local[2]": "local[2]"} {
 		sent := &messages.DriverDescription{Command: messages.Command{
-			JavaOpts: []string{"-Dspark.master=" + named, "-D" + IdempotencyProperty + "=key"}}}
+			JavaOpts: []string{"-Dspark.master=" + named, "-D" + appconf.IdempotencyKey + "=key"}}}
 		byRPC := FromDescription(sent)
 		for _, r := range []Request{*byRPC, {Properties: byRPC.Properties}} {
 			wantList(t, "options", described(t, r).Command.JavaOpts, "-Dspark.master="+want)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/releases"
 	"google.golang.org/protobuf/proto"
@@ -29,8 +30,8 @@ func Complete(r *clusterpb.SubmitDriverRequest) error {
 		r.Environment = map[string]string{}
 	}
 	resource, properties := r.GetAppResource(), r.Properties
-	properties["spark.app.name"] = cmp.Or(properties["spark.app.name"], r.GetMainClass(), path.Base(resource))
-	properties["spark.submit.deployMode"] = "cluster"
+	properties[appconf.AppNameKey] = cmp.Or(properties[appconf.AppNameKey], r.GetMainClass(), path.Base(resource))
+	properties[appconf.SubmitDeployModeKey] = "cluster"
 	switch script := slices.Contains([]string{".py", ".R", ".r"}, path.Ext(resource)); {
 	case script && r.GetMainClass() != "":
 		return errors.New("a Python or R application has no main class")
@@ -38,7 +39,7 @@ func Complete(r *clusterpb.SubmitDriverRequest) error {
 	case r.GetMainClass() == "":
 		return fmt.Errorf("the main class of %s is required", path.Base(resource))
 	default: // executors need the application's own jar
-		AddToList(properties, JarsKey, resource)
+		AddToList(properties, appconf.JarsKey, resource)
 	}
 	if exactVersion.MatchString(r.GetSparkVersion()) {
 		r.Environment[releases.HomeWish] = r.GetSparkVersion()
@@ -50,16 +51,16 @@ func Complete(r *clusterpb.SubmitDriverRequest) error {
 func Reduce(r *clusterpb.SubmitDriverRequest) *clusterpb.SubmitDriverRequest {
 	r = proto.CloneOf(cmp.Or(r, &clusterpb.SubmitDriverRequest{}))
 	resource, properties := r.GetAppResource(), r.Properties
-	if properties["spark.app.name"] == cmp.Or(r.GetMainClass(), path.Base(resource)) {
-		delete(properties, "spark.app.name")
+	if properties[appconf.AppNameKey] == cmp.Or(r.GetMainClass(), path.Base(resource)) {
+		delete(properties, appconf.AppNameKey)
 	}
-	if properties["spark.submit.deployMode"] == "cluster" {
-		delete(properties, "spark.submit.deployMode")
+	if properties[appconf.SubmitDeployModeKey] == "cluster" {
+		delete(properties, appconf.SubmitDeployModeKey)
 	}
-	if others, own := strings.CutSuffix(","+properties["spark.jars"], ","+resource); own && others == "" {
-		delete(properties, "spark.jars")
+	if others, own := strings.CutSuffix(","+properties[appconf.JarsKey], ","+resource); own && others == "" {
+		delete(properties, appconf.JarsKey)
 	} else if own {
-		properties["spark.jars"] = others[1:]
+		properties[appconf.JarsKey] = others[1:]
 	}
 	if r.Environment[releases.HomeWish] == r.GetSparkVersion() && exactVersion.MatchString(r.GetSparkVersion()) {
 		delete(r.Environment, releases.HomeWish)

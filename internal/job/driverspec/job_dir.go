@@ -3,16 +3,13 @@ package driverspec
 import (
 	"errors"
 	"regexp"
+
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 const (
-	// JobDirKey has the name of the lasting directory in which a driver runs, or FreshJobDir.
-	JobDirKey = "spark.firesteel.jobDir"
 	// FreshJobDir selects a new directory for each run.
 	FreshJobDir = "fresh"
-	// PathBaseKey says where Spark resolves the relative paths of a Connect client that has a job directory. An upgrade
-	// writes ServerBase into the schedules that have their files there.
-	PathBaseKey = "spark.firesteel.pathBase"
 	// JobBase, the default, selects the job directory, and ServerBase the directory of the server.
 	JobBase    = "job"
 	ServerBase = "server"
@@ -42,11 +39,12 @@ func checkPathBase(base string) error {
 
 // RunsInServerDir reports whether the script of a submission runs in the directory of its Spark Connect server.
 func RunsInServerDir(properties map[string]string) bool {
-	return properties[ConnectClientKey] != "" && properties[ProjectKey] == "" && properties[JobDirKey] == ""
+	return properties[appconf.ConnectClientKey] != "" && properties[appconf.PythonProjectKey] == "" &&
+		properties[appconf.JobDirKey] == ""
 }
 
 // HasServerBase reports whether Spark resolves the relative paths of a submission in the directory of its server.
 func HasServerBase(properties map[string]string) bool {
-	isPinned := properties[ConnectClientKey] != "" && properties[PathBaseKey] == ServerBase
+	isPinned := properties[appconf.ConnectClientKey] != "" && properties[appconf.PathBaseKey] == ServerBase
 	return isPinned || RunsInServerDir(properties)
 }

@@ -6,12 +6,6 @@ import (
 	"github.com/firesteel/firesteel/internal/job/fileattrs"
 )
 
-// The lists to which Firesteel adds files of its own.
-const (
-	JarsKey     = "spark.jars"
-	ArchivesKey = "spark.archives"
-)
-
 // ProjectPrefix begins the name of a project's archive, and of its directory on the workers.
 const ProjectPrefix = "firesteel-project-"
 

@@ -9,12 +9,10 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/messages"
 )
-
-// IdempotencyProperty is the property that makes the repetition of a submission harmless.
-const IdempotencyProperty = "spark.firesteel.idempotencyKey"
 
 // ErrUnavailable is returned if this master cannot serve a request now, and another one may.
 var ErrUnavailable = errors.New("no leader can be reached")
@@ -86,9 +84,9 @@ func (r *Request) Check() error {
 		key   string
 		check func(string) error
 	}{
-		{"spark.driver.supervise", isBoolean}, {"spark.driver.cores", isNumber}, {"spark.cores.max", isNumber},
-		{"spark.driver.memory", isMemory}, {"spark.executor.memory", isMemory}, {JobDirKey, checkJobDir},
-		{PathBaseKey, checkPathBase},
+		{appconf.DriverSuperviseKey, isBoolean}, {appconf.DriverCoresKey, isNumber}, {appconf.CoresMaxKey, isNumber},
+		{appconf.DriverMemoryKey, isMemory}, {appconf.ExecutorMemoryKey, isMemory}, {appconf.JobDirKey, checkJobDir},
+		{appconf.PathBaseKey, checkPathBase},
 	}
 	for _, c := range checks {
 		if v, ok := r.Properties[c.key]; ok {

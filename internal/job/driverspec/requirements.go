@@ -15,8 +15,6 @@ import (
 )
 
 const (
-	// RequirementsKey is the Spark property with the text of an application's requirements file.
-	RequirementsKey = "spark.firesteel.python.requirements"
 	// MaxRequirements is the maximum size of that text in bytes. It is passed as one argument of a
 	// process, which Linux limits to 128 KiB.
 	MaxRequirements = 100 << 10
@@ -40,7 +38,7 @@ var (
 	pathLike = regexp.MustCompile(`(?i)^\.|[/\\]|\.(whl|zip|tgz|tar(\.\w+)?)(\[.*)?$`)
 )
 
-// ReadRequirements returns the value of RequirementsKey for a local requirements file: its lines without
+// ReadRequirements returns the value of appconf.PythonRequirementsKey for a local requirements file: its lines without
 // comments, and with those of the local files that it includes with -r. It uses getenv for the
 // variables in their paths, and leaves all other references to BindRequirements.
 func ReadRequirements(path string, getenv func(name string) string) (string, error) {

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 func TestReadRequirements(t *testing.T) {
@@ -102,7 +104,7 @@ func TestRelativePaths(t *testing.T) {
 func TestBindRequirements(t *testing.T) {
 	t.Parallel()
 	env := map[string]string{"A": "1", "B": "shell", "UNUSED": "2"}
-	properties := map[string]string{RequirementsKey: "a==${A} # ${UNUSED}\nb==${B}${lower}",
+	properties := map[string]string{appconf.PythonRequirementsKey: "a==${A} # ${UNUSED}\nb==${B}${lower}",
 		RequirementsSecretKey + "B": "given"}
 	err := BindRequirements(properties, func(name string) string { return env[name] })
 	got := RequirementsValues(properties)

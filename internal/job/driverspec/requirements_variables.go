@@ -5,13 +5,15 @@ import (
 	"regexp"
 	"strings"
 	"unicode"
+
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 // The values for ${NAME} in requirements travel apart from the text, under names that are redacted
 // wherever settings are shown (redact.AlwaysSecret). A worker inserts them when it builds the environment.
 const (
 	// RequirementsSecretKey followed by NAME is the Spark property with the value of ${NAME}.
-	RequirementsSecretKey = RequirementsKey + ".secret."
+	RequirementsSecretKey = appconf.PythonRequirementsKey + ".secret."
 	// RequirementsVariable carries an application's requirements to its executors. A driver sends the
 	// masters its spark.executorEnv.* settings, but not its other properties.
 	RequirementsVariable = "FIRESTEEL_REQUIREMENTS"
@@ -30,7 +32,7 @@ func referenceName(text string) string { return text[len("${") : len(text)-len("
 // unless they are already there. It runs on the client. As for pip, an empty variable is unset.
 func BindRequirements(properties map[string]string, getenv func(name string) string) error {
 	values := RequirementsValues(properties)
-	for _, key := range []string{RequirementsKey, executorEnv + RequirementsVariable} {
+	for _, key := range []string{appconf.PythonRequirementsKey, executorEnv + RequirementsVariable} {
 		for _, found := range reference.FindAllString(strings.Join(logicalLines(properties[key]), "\n"), -1) {
 			name := referenceName(found)
 			if values[name] != "" {

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 // resourceChecks has the sizes and core counts of a driver and its executors.
@@ -14,12 +16,12 @@ var resourceChecks = []struct {
 	key   string
 	check func(string) error
 }{
-	{"spark.driver.memory", isHeapSize}, {"spark.executor.memory", isHeapSize},
+	{appconf.DriverMemoryKey, isHeapSize}, {appconf.ExecutorMemoryKey, isHeapSize},
 	{"spark.driver.memoryOverhead", isSignedSize}, {"spark.executor.memoryOverhead", isSignedSize},
 	{"spark.driver.maxResultSize", isSignedSize}, {"spark.executor.pyspark.memory", isSignedSize},
-	{"spark.memory.offHeap.size", isSignedSize},
-	{"spark.driver.cores", isCount(0)}, {"spark.executor.cores", isCount(1)},
-	{"spark.cores.max", isCount(math.MinInt32)},
+	{appconf.MemoryOffHeapSizeKey, isSignedSize},
+	{appconf.DriverCoresKey, isCount(0)}, {appconf.ExecutorCoresKey, isCount(1)},
+	{appconf.CoresMaxKey, isCount(math.MinInt32)},
 }
 
 // CheckResources returns an error that names the first size or core count that Spark could not use. Values

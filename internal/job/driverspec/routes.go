@@ -6,13 +6,14 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 // UseMasters makes a spark.master that names a standalone cluster name the given masters, each as host:port. Without
 // any, it changes nothing.
 func (c *Command) UseMasters(addresses []string) {
 	c.Rewrite(func(key, value string) (string, bool) {
-		if key == "spark.master" && strings.HasPrefix(value, "spark://") && len(addresses) > 0 {
+		if key == appconf.MasterKey && strings.HasPrefix(value, "spark://") && len(addresses) > 0 {
 			value = "spark://" + strings.Join(addresses, ",")
 		}
 		return value, true
@@ -24,7 +25,7 @@ func (c *Command) UseMasters(addresses []string) {
 func (c *Command) RouteMasters(via map[string]string) {
 	c.Rewrite(func(key, value string) (string, bool) {
 		list, standalone := strings.CutPrefix(value, "spark://")
-		if key != "spark.master" || !standalone {
+		if key != appconf.MasterKey || !standalone {
 			return value, true
 		}
 		var addrs []string

@@ -9,6 +9,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 // maxSizedResources limits the custom resources of an ExecutorSize, which is stored with each driver.
@@ -27,7 +28,7 @@ func DriverSize(properties map[string]string, countNonHeap bool) fsm.Requirement
 // ExecutorSize is DriverSize for the smallest executor.
 func ExecutorSize(properties map[string]string, countNonHeap bool) fsm.Requirement {
 	size := sizeOf(properties, "spark.executor.")
-	size.Cores = max(size.Cores, countOf(properties["spark.task.cpus"]))
+	size.Cores = max(size.Cores, countOf(properties[appconf.TaskCPUsKey]))
 	for _, key := range slices.Sorted(maps.Keys(properties)) {
 		rest, isResource := strings.CutPrefix(key, "spark.executor.resource.")
 		name, isAmount := strings.CutSuffix(rest, ".amount")
@@ -41,7 +42,7 @@ func ExecutorSize(properties map[string]string, countNonHeap bool) fsm.Requireme
 	size.NonHeapMB = SizeMB(properties["spark.executor.memoryOverhead"]) +
 		SizeMB(properties["spark.executor.pyspark.memory"])
 	if on, _ := strconv.ParseBool(strings.TrimSpace(properties["spark.memory.offHeap.enabled"])); on {
-		offHeap, _ := config.ParseMemoryMiB(plainSize(properties["spark.memory.offHeap.size"]))
+		offHeap, _ := config.ParseMemoryMiB(plainSize(properties[appconf.MemoryOffHeapSizeKey]))
 		size.NonHeapMB += offHeap
 	}
 	return size

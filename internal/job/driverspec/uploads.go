@@ -9,6 +9,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 const (
@@ -22,7 +24,7 @@ const (
 )
 
 // FileLists are the Spark properties whose comma-separated files can be uploads.
-var FileLists = []string{"spark.jars", "spark.files", "spark.archives", "spark.submit.pyFiles"}
+var FileLists = []string{appconf.JarsKey, appconf.FilesKey, appconf.ArchivesKey, appconf.SubmitPyFilesKey}
 
 // ErrUpload is returned for a malformed reference to an uploaded file.
 var ErrUpload = errors.New("invalid upload")

@@ -166,10 +166,7 @@ func (r *Result) announceCatalog(w Work, site map[string]string) {
 }
 
 const (
-	defaultCatalogKey = "spark.sql.defaultCatalog"
-	extensionsKey     = "spark.sql.extensions"
-	metastoreKey      = "spark.hadoop.hive.metastore.uris"
-	sessionCatalog    = "spark_catalog"
+	sessionCatalog = "spark_catalog"
 )
 
 // These are the options of a Spark catalog that say where its tables are, and those that select its first database.
@@ -215,7 +212,7 @@ func (w Work) databaseDefaults(catalog map[string]string) map[string]string {
 
 // sparkCatalogKey returns the property of the Spark catalog in which unqualified names are resolved.
 func sparkCatalogKey(properties map[string]string) string {
-	return "spark.sql.catalog." + cmp.Or(strings.TrimSpace(properties[defaultCatalogKey]), sessionCatalog)
+	return "spark.sql.catalog." + cmp.Or(strings.TrimSpace(properties[appconf.SQLDefaultCatalogKey]), sessionCatalog)
 }
 
 // BelowCatalog returns the site's defaults, in which those that would move or hide the tables of a team catalog have
@@ -247,7 +244,7 @@ func overriddenBy(site, catalog map[string]string, options []string) func(key, v
 		_, isDefined := catalog[key]
 		option, hasPrefix := strings.CutPrefix(key, own)
 		switch {
-		case key == defaultCatalogKey, key == storage.CatalogProperty:
+		case key == appconf.SQLDefaultCatalogKey, key == storage.CatalogProperty:
 			return true
 		case isDefined && (appconf.SelectsTables(key) || appconf.ReachesStorage(key)):
 			return true
@@ -257,7 +254,7 @@ func overriddenBy(site, catalog map[string]string, options []string) func(key, v
 			return isRedefined || locates(key, value)
 		}
 		// Beside an Iceberg catalog, the site's tables remain available in Spark's session catalog.
-		return catalog[defaultCatalogKey] == "" && locates(key, value)
+		return catalog[appconf.SQLDefaultCatalogKey] == "" && locates(key, value)
 	}
 }
 
@@ -266,16 +263,17 @@ func overriddenBy(site, catalog map[string]string, options []string) func(key, v
 func addsIceberg(site, catalog map[string]string) bool {
 	own := sparkCatalogKey(catalog)
 	uri := site[own+".uri"]
-	return catalog[own] == "" && site[own+".type"] == "hive" && (uri == "" || uri == catalog[metastoreKey])
+	return catalog[own] == "" && site[own+".type"] == "hive" &&
+		(uri == "" || uri == catalog[appconf.HadoopHiveMetastoreURIsKey])
 }
 
 // addCatalogValues adds the settings of the team catalog to Values, as TeamCatalog.java applies them.
 func (r *Result) addCatalogValues(catalog map[string]string) {
 	for key, text := range catalog {
 		switch other, isSet := r.Values[key]; {
-		case key == extensionsKey && strings.TrimSpace(other.Text) != "":
+		case key == appconf.SQLExtensionsKey && strings.TrimSpace(other.Text) != "":
 			r.Values[key] = Value{Text: other.Text + "," + text, Source: other.Source}
-		case !isSet || key == extensionsKey || appconf.SelectsTables(key):
+		case !isSet || key == appconf.SQLExtensionsKey || appconf.SelectsTables(key):
 			r.Values[key] = Value{Text: text, Source: FromCatalog}
 		}
 	}
@@ -287,7 +285,8 @@ func (r Result) Tables() map[string]string {
 	tables := map[string]string{}
 	if r.Catalog.Name != "" {
 		tables[storage.CatalogProperty] = r.Catalog.Name
-		own := sparkCatalogKey(map[string]string{defaultCatalogKey: r.Values[defaultCatalogKey].Text})
+		defaultCatalog := r.Values[appconf.SQLDefaultCatalogKey].Text
+		own := sparkCatalogKey(map[string]string{appconf.SQLDefaultCatalogKey: defaultCatalog})
 		for _, option := range slices.Concat(locationOptions, databaseOptions) {
 			if value, isSet := r.Values[own+option]; isSet && value.Source != FromCatalog {
 				tables[own+option] = value.Text

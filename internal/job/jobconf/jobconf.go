@@ -183,7 +183,7 @@ func Check(properties map[string]string) error {
 
 // withJavaOptions returns properties together with those that the driver's JVM options set.
 func withJavaOptions(properties map[string]string) map[string]string {
-	options := properties["spark.driver.defaultJavaOptions"] + " " + properties["spark.driver.extraJavaOptions"]
+	options := properties[appconf.DriverDefaultJavaOptionsKey] + " " + properties[appconf.DriverExtraJavaOptionsKey]
 	command := driverspec.Command{JavaOpts: driverspec.SplitCommand(options)}
 	all := map[string]string{}
 	maps.Copy(all, properties)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/internal/teamcatalog"
@@ -15,7 +16,7 @@ import (
 type properties = map[string]string
 
 const (
-	warehouse = teamcatalog.WarehouseKey
+	warehouse = appconf.SQLWarehouseDirKey
 	metastore = "spark.hadoop.hive.metastore.uris"
 	endpoint  = teamcatalog.BucketPrefix + "sales.endpoint"
 	selection = storage.CatalogProperty
@@ -30,9 +31,10 @@ func createdWith(t *testing.T, format int) *fsm.State {
 	m.Do(&fsm.SetCluster{ID: "cluster", Format: format}, nil)
 	m.Do(&fsm.RaiseFormat{To: fsm.LiveFormat}, nil)
 	for name, settings := range map[string]properties{
-		"sales": {warehouse: "s3a://sales", endpoint: "team", extensionsKey: "team.Extension"},
+		"sales": {warehouse: "s3a://sales", endpoint: "team", appconf.SQLExtensionsKey: "team.Extension"},
 		"hive":  {metastore: "thrift://team"},
-		"lake":  {defaultCatalogKey: "lake", "spark.sql.catalog.lake": "org.apache.iceberg.spark.SparkCatalog"},
+		"lake": {appconf.SQLDefaultCatalogKey: "lake",
+			"spark.sql.catalog.lake": "org.apache.iceberg.spark.SparkCatalog"},
 	} {
 		m.Do(&fsm.PutCatalog{Catalog: fsm.Catalog{Name: name, Group: "team", Updated: 1, Properties: settings}}, nil)
 	}
@@ -88,14 +90,14 @@ func TestCatalogOverridesOnlyWhatMovesItsTables(t *testing.T) {
 	t.Parallel()
 	const database, other = "spark.sql.catalog.spark_catalog.defaultDatabase", "spark.sql.catalog.lakehouse"
 	site := Site{Stored: properties{warehouse: "/site", metastore: "thrift://site", endpoint: "site", database: "site",
-		defaultCatalogKey: "lakehouse", other: "site.Catalog", extensionsKey: "site.Extension",
+		appconf.SQLDefaultCatalogKey: "lakehouse", other: "site.Catalog", appconf.SQLExtensionsKey: "site.Extension",
 		"spark.sql.catalog.lake.uri": "site"}}
 	s := withCatalogs(t)
 	for catalog, want := range map[string]map[string]Value{
 		"sales": {warehouse: {"s3a://sales", FromCatalog}, endpoint: {"team", FromCatalog}, metastore: {}, database: {},
-			defaultCatalogKey: {}, other: {"site.Catalog", FromSite}, selection: {},
-			extensionsKey: {"site.Extension,team.Extension", FromSite}},
-		"lake": {metastore: {"thrift://site", FromSite}, defaultCatalogKey: {"lake", FromCatalog},
+			appconf.SQLDefaultCatalogKey: {}, other: {"site.Catalog", FromSite}, selection: {},
+			appconf.SQLExtensionsKey: {"site.Extension,team.Extension", FromSite}},
+		"lake": {metastore: {"thrift://site", FromSite}, appconf.SQLDefaultCatalogKey: {"lake", FromCatalog},
 			other: {"site.Catalog", FromSite}, "spark.sql.catalog.lake.uri": {}, selection: {"lake", FromSchedule}},
 	} {
 		want[teamcatalog.KeptProperty] = Value{catalog, FromSchedule}
@@ -168,7 +170,7 @@ func TestOwnAdditionsDoNotDisplaceTheSitesLists(t *testing.T) {
 	t.Parallel()
 	const jar, project = "file:/a.jar", "file:/p.zip#" + driverspec.ProjectPrefix + "1"
 	s := fsmtest.New(t).State()
-	for key, added := range map[string]string{driverspec.JarsKey: jar, driverspec.ArchivesKey: project} {
+	for key, added := range map[string]string{appconf.JarsKey: jar, appconf.ArchivesKey: project} {
 		for want, own := range map[string]properties{"site": {}, "own": {key: "own"}, "": {key: ""}} {
 			driverspec.AddToList(own, key, added)
 			r := Resolve(s, Site{Stored: properties{key: "site"}}, Work{Resource: jar, Properties: own})

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
@@ -11,8 +12,8 @@ import (
 // files. A list that the user has given replaces the site's, as in spark-submit, even if it is empty.
 func JoinLists(site, own map[string]string, resource string) map[string]string {
 	onlyAdded := map[string]bool{
-		driverspec.JarsKey: resource != "" && own[driverspec.JarsKey] == resource,
-		driverspec.ArchivesKey: !slices.ContainsFunc(strings.Split(own[driverspec.ArchivesKey], ","),
+		appconf.JarsKey: resource != "" && own[appconf.JarsKey] == resource,
+		appconf.ArchivesKey: !slices.ContainsFunc(strings.Split(own[appconf.ArchivesKey], ","),
 			func(archive string) bool { return !driverspec.IsOfProject(archive) }),
 	}
 	joined := map[string]string{}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/jvm/jars"
 	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -25,11 +26,12 @@ const (
 func Request(webURL, sparkVersion string) *clusterpb.SubmitDriverRequest {
 	return &clusterpb.SubmitDriverRequest{AppResource: webURL + Path, MainClass: jars.Canary.Class,
 		SparkVersion: sparkVersion, Properties: map[string]string{
-			"spark.app.name": Name, "spark.submit.deployMode": "cluster",
-			"spark.driver.memory": "512m", "spark.driver.cores": "1",
-			"spark.executor.memory": "512m", "spark.executor.cores": "1", "spark.cores.max": "1",
-			"spark.ui.enabled": "false", "spark.eventLog.enabled": "false", "spark.dynamicAllocation.enabled": "false",
-			storage.CatalogProperty: "",
+			appconf.AppNameKey: Name, appconf.SubmitDeployModeKey: "cluster",
+			appconf.DriverMemoryKey: "512m", appconf.DriverCoresKey: "1",
+			appconf.ExecutorMemoryKey: "512m", appconf.ExecutorCoresKey: "1", appconf.CoresMaxKey: "1",
+			"spark.ui.enabled": "false", "spark.eventLog.enabled": "false",
+			appconf.DynamicAllocationEnabledKey: "false",
+			storage.CatalogProperty:             "",
 		}}
 }
 

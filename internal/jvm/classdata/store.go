@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/lib/cachedir"
 	"github.com/firesteel/firesteel/lib/trusted"
 	"github.com/firesteel/firesteel/lib/units"
@@ -194,7 +195,7 @@ func (s *store) makeRoom(size int64) error {
 	}
 	if total > s.maxBytes {
 		return fmt.Errorf("size limit exceeded: the archives in use need %s; raise "+
-			"spark.firesteel.worker.classData.maxSize", units.Bytes(total))
+			appconf.WorkerClassDataMaxSizeKey, units.Bytes(total))
 	}
 	return nil
 }

@@ -83,7 +83,7 @@ func WithCatalog(s *fsm.State, catalog string, properties map[string]string) map
 
 // Effective returns the value of a Connect server's property. ServerStorage.java enables Hive by default.
 func Effective(properties map[string]string, key string) string {
-	if key == appconf.ImplementationKey {
+	if key == appconf.SQLCatalogImplementationKey {
 		return cmp.Or(properties[key], "hive")
 	}
 	return properties[key]

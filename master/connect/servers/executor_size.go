@@ -8,13 +8,13 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/master/submission"
 )
 
 const (
-	executorCores = "spark.executor.cores"
 	executorLimit = "spark.dynamicAllocation.maxExecutors"
 )
 
@@ -23,7 +23,7 @@ const (
 func (m *Manager) sizeExecutors(s *fsm.State, q submission.ServerRequest) {
 	properties := q.Request.Properties
 	defaults := strings.Split(properties[serverjar.DefaultsProperty], ",")
-	i := slices.Index(defaults, executorCores)
+	i := slices.Index(defaults, appconf.ExecutorCoresKey)
 	if i < 0 {
 		return
 	}
@@ -34,10 +34,10 @@ func (m *Manager) sizeExecutors(s *fsm.State, q submission.ServerRequest) {
 	}
 	z.applyQueue(s, q)
 	if cores := z.cores(); cores == 0 {
-		delete(properties, executorCores)
+		delete(properties, appconf.ExecutorCoresKey)
 		properties[serverjar.DefaultsProperty] = strings.Join(slices.Delete(defaults, i, i+1), ",")
 	} else if cores > z.executor.Cores {
-		properties[executorCores] = strconv.Itoa(cores)
+		properties[appconf.ExecutorCoresKey] = strconv.Itoa(cores)
 	}
 }
 
@@ -59,9 +59,9 @@ func (m *Manager) newSizing(properties map[string]string) *sizing {
 		return max(n, 0)
 	}
 	z := &sizing{resources: map[string]int{}, maxExecutors: math.MaxInt,
-		maxCores: cmp.Or(number("spark.cores.max"), m.deps.Settings.DefaultCores, math.MaxInt)}
+		maxCores: cmp.Or(number(appconf.CoresMaxKey), m.deps.Settings.DefaultCores, math.MaxInt)}
 	z.driver, z.executor = m.sizes(properties)
-	if strings.EqualFold(strings.TrimSpace(properties["spark.dynamicAllocation.enabled"]), "true") {
+	if strings.EqualFold(strings.TrimSpace(properties[appconf.DynamicAllocationEnabledKey]), "true") {
 		z.maxExecutors = cmp.Or(number(executorLimit), math.MaxInt)
 		// The administrator's limit for all servers is meant to leave cores to other users.
 		forAll := m.deps.Settings.ConnectDefaults(m.deps.State().Settings().Values)[executorLimit]

@@ -6,6 +6,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 func TestExecutorSizeStrandsNoCores(t *testing.T) {
@@ -58,7 +59,7 @@ func TestExecutorSizeStrandsNoCores(t *testing.T) {
 			key, value, _ := strings.Cut(setting, "=")
 			spec.Properties["spark."+key] = value
 		}
-		if got := c.Properties(c.start(spec))[executorCores]; got != x.want {
+		if got := c.Properties(c.start(spec))[appconf.ExecutorCoresKey]; got != x.want {
 			t.Errorf("%+v: got %q", x, got)
 		}
 	}
@@ -68,7 +69,7 @@ func TestAdministratorsExecutorLimitAlsoLimitsCores(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, config.ConnectServers{Properties: map[string]string{executorLimit: "1"}})
 	c.worker("w", 8, "4.3")
-	if got := c.Properties(c.start(connectSpec("ana")))[executorCores]; got != "1" {
-		t.Errorf("%s is %q, want 1", executorCores, got)
+	if got := c.Properties(c.start(connectSpec("ana")))[appconf.ExecutorCoresKey]; got != "1" {
+		t.Errorf("%s is %q, want 1", appconf.ExecutorCoresKey, got)
 	}
 }

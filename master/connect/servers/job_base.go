@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/storage"
 )
@@ -27,7 +28,7 @@ func runOf(s *fsm.State, server Server) *fsm.Driver {
 // keepsServerBase reports whether a run has a job directory, but files of Spark in its server's directory.
 func (m *Manager) keepsServerBase(s *fsm.State, run *fsm.Driver) bool {
 	isFormerRule := s.HasFormerDefaults() && !s.CreatedWithJobBase()
-	isPinned := m.startOf(run).properties[driverspec.PathBaseKey] == driverspec.ServerBase
+	isPinned := m.startOf(run).properties[appconf.PathBaseKey] == driverspec.ServerBase
 	return isFormerRule || isPinned || run.Client.KeepsServerBase
 }
 
@@ -50,7 +51,7 @@ func (m *Manager) enterJobDir(c *session, server Server, ofBuilder map[string]st
 		return err
 	}
 	// The worker decides whether a script without a project has a job directory.
-	project := cmp.Or(m.startOf(run).properties[driverspec.ProjectKey], driverspec.NoProject)
+	project := cmp.Or(m.startOf(run).properties[appconf.PythonProjectKey], driverspec.NoProject)
 	catalogs := maps.Clone(ofBuilder)
 	maps.DeleteFunc(catalogs, func(key, _ string) bool { return !strings.HasPrefix(key, "spark.sql.catalog.") })
 	if len(catalogs) > 0 {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/internal/storage"
@@ -18,8 +19,8 @@ import (
 // runOfProject returns a job whose submission has a project; "" for none.
 func (c *cluster) runOfProject(project string) Spec {
 	spec := c.runWith("")
-	c.startOf(spec.Job.Run).properties = map[string]string{driverspec.ProjectKey: project,
-		driverspec.ConnectClientKey: "default"}
+	c.startOf(spec.Job.Run).properties = map[string]string{appconf.PythonProjectKey: project,
+		appconf.ConnectClientKey: "default"}
 	return spec
 }
 
@@ -61,7 +62,7 @@ func TestServerEntersTheDirectoryOfItsJobUnlessThatIsPinned(t *testing.T) {
 		c := newCluster(t, config.ConnectServers{}, &fsm.SetCluster{ID: "id", Format: test.created})
 		c.worker("w", 8, "4.3")
 		spec := c.runOfProject("p")
-		c.startOf(spec.Job.Run).properties[driverspec.PathBaseKey] = test.base
+		c.startOf(spec.Job.Run).properties[appconf.PathBaseKey] = test.base
 		_, keys := c.settingsOfOpening(Opening{Spec: spec})
 		if got := slices.Contains(keys, storage.BaseProjectProperty); got != test.wants {
 			t.Errorf("%s: base moved = %t, want %t", name, got, test.wants)

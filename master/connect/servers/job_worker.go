@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
@@ -23,7 +24,7 @@ func (m *Manager) addFiles(c *session, job ConnectJob) error {
 	submitted := m.startOf(job.Run).properties
 	hasFiles := slices.ContainsFunc(driverspec.FileLists, func(key string) bool { return submitted[key] != "" })
 	// The worker then announces the job directory in a file, see JobBase.java.
-	mayHaveJobDir := submitted[driverspec.JobDirKey] != "" || job.Run.Scheduled != nil
+	mayHaveJobDir := submitted[appconf.JobDirKey] != "" || job.Run.Scheduled != nil
 	needsWorker := hasFiles || mayHaveJobDir
 	if !needsWorker || job.WorkerPort == 0 {
 		return nil

@@ -38,7 +38,7 @@ func hasExternalCatalog(properties map[string]string) bool {
 }
 
 func hasCatalogInMemory(properties map[string]string) bool {
-	return properties[appconf.ImplementationKey] == "in-memory"
+	return properties[appconf.SQLCatalogImplementationKey] == "in-memory"
 }
 
 // yieldsToJobs reports whether a job may stop a server if that is unused.

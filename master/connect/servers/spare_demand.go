@@ -190,7 +190,7 @@ func hasBeenServed(s *fsm.State, sc *fsm.Schedule, due time.Time) bool {
 
 func nextJobOf(sc *fsm.Schedule, after time.Time) nextJob {
 	job := nextJob{version: sc.Version}
-	_, connects := sc.Spec.Properties[driverspec.ConnectClientKey]
+	_, connects := sc.Spec.Properties[appconf.ConnectClientKey]
 	if !connects || sc.Paused {
 		return job
 	}

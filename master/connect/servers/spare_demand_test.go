@@ -8,7 +8,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
-	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 var automaticSpares = config.ConnectServers{MaxAutoWarm: 2, AutoWarmPeriod: 96 * time.Hour, IdleTimeout: time.Hour}
@@ -108,7 +108,7 @@ func (l *leader) scheduleJob(name, memory string) (due time.Time) {
 	due = l.at.UTC().Add(time.Hour).Truncate(time.Minute)
 	l.Do(&fsm.PutSchedules{At: l.at.UnixMilli(), Schedules: []fsm.NewSchedule{{Name: name, Spec: &fsm.ScheduleSpec{
 		Cron: fmt.Sprintf("%d %d * * *", due.Minute(), due.Hour()), TimeZone: "UTC", AppResource: "/job.py",
-		Properties: map[string]string{driverspec.ConnectClientKey: DefaultName, "spark.executor.memory": memory,
+		Properties: map[string]string{appconf.ConnectClientKey: DefaultName, "spark.executor.memory": memory,
 			"spark.sql.shuffle.partitions": "4"}}}}}, nil)
 	return due
 }
@@ -164,7 +164,7 @@ func TestJobWithLabelsGetsNoSpare(t *testing.T) {
 		"spark.firesteel.secret.KEY": false, "spark.executorEnv.OTHER": true} {
 		job := nextJobOf(&fsm.Schedule{Spec: &fsm.ScheduleSpec{Cron: "0 3 * * *", TimeZone: "UTC",
 			AppResource: "/job.py",
-			Properties:  map[string]string{driverspec.ConnectClientKey: DefaultName, key: "gpu"}}}, time.Now())
+			Properties:  map[string]string{appconf.ConnectClientKey: DefaultName, key: "gpu"}}}, time.Now())
 		if got := !job.due.IsZero(); got != want {
 			t.Errorf("%s: spare %t, want %t", key, got, want)
 		}

@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/job/jobconf"
 	"github.com/firesteel/firesteel/internal/jvm/serverjar"
@@ -116,7 +117,7 @@ func (m *Manager) idleOf(spec Spec) time.Duration {
 func (m *Manager) workOf(spec Spec) jobconf.Work {
 	isConnect := spec.Kind == fsm.ConnectServer
 	w := jobconf.Work{Server: isConnect, NoSite: !isConnect, Fixed: spec.catalog, Properties: map[string]string{},
-		Defaults: map[string]string{"spark.app.name": kinds[spec.Kind].title}}
+		Defaults: map[string]string{appconf.AppNameKey: kinds[spec.Kind].title}}
 	if isConnect {
 		maps.Copy(w.Defaults, connectDefaults(m.idleOf(spec)))
 	}
@@ -144,13 +145,13 @@ func (m *Manager) request(spec Spec) *driverspec.Request {
 		properties[serverjar.ByJobProperty] = strconv.FormatBool(spec.Job != nil)
 	}
 	environment := map[string]string{}
-	if python := properties["spark.pyspark.python"]; python != "" { // a Connect server reads only the variable
+	if python := properties[appconf.PysparkPythonKey]; python != "" { // a Connect server reads only the variable
 		environment["PYSPARK_PYTHON"] = python
 	}
 	maps.Copy(environment, spec.Environment)
-	properties[serverjar.IdleProperty], properties["spark.submit.deployMode"] = seconds(idle), "cluster"
+	properties[serverjar.IdleProperty], properties[appconf.SubmitDeployModeKey] = seconds(idle), "cluster"
 	// A restart would save no session, and executors must run on the cluster.
-	for _, key := range []string{"spark.driver.supervise", "spark.master", "spark.remote", "spark.api.mode"} {
+	for _, key := range []string{appconf.DriverSuperviseKey, appconf.MasterKey, "spark.remote", "spark.api.mode"} {
 		delete(properties, key)
 	}
 	return &driverspec.Request{MainClass: serverjar.Programs[string(spec.Kind)].Jar.Class, Args: spec.Args,
@@ -161,12 +162,12 @@ func (m *Manager) request(spec Spec) *driverspec.Request {
 func connectDefaults(idle time.Duration) map[string]string {
 	return map[string]string{
 		// A server outlives its queries, so it holds executors only while it needs them.
-		"spark.dynamicAllocation.enabled":                 "true",
+		appconf.DynamicAllocationEnabledKey:               "true",
 		"spark.dynamicAllocation.initialExecutors":        "1",
 		"spark.dynamicAllocation.shuffleTracking.enabled": "true",
 		"spark.dynamicAllocation.shuffleTracking.timeout": "5min",
 		// An executor runs one task at a time, unless sizeExecutors changes that.
-		"spark.executor.cores": "1",
+		appconf.ExecutorCoresKey: "1",
 		// A client that loses its gateway needs the responses that were in flight again. Spark's default
 		// keeps 10 MiB, which is less than one large response. Clients release what they have received.
 		"spark.connect.execute.reattachable.observerRetryBufferSize": "512m",
@@ -177,10 +178,10 @@ func connectDefaults(idle time.Duration) map[string]string {
 
 // noteConnectDefaults lists the built-in defaults that a server has, which the site's file on its worker may replace.
 func noteConnectDefaults(r jobconf.Result, idle time.Duration) {
-	const cores = "spark.executor.cores"
+	const cores = appconf.ExecutorCoresKey
 	isBuiltIn := func(key string) bool { return r.Values[key].Source == jobconf.FromBuiltIn }
 	if isBuiltIn(cores) { // Spark does not start with fewer than a task needs
-		r.Properties[cores] = cmp.Or(r.Properties["spark.task.cpus"], r.Properties[cores])
+		r.Properties[cores] = cmp.Or(r.Properties[appconf.TaskCPUsKey], r.Properties[cores])
 	}
 	keys := slices.Sorted(maps.Keys(connectDefaults(idle)))
 	keys = slices.DeleteFunc(keys, func(key string) bool { return !isBuiltIn(key) })

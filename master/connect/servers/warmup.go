@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/jvm/serverjar"
 	"github.com/firesteel/firesteel/lib/delay"
 	pb "github.com/firesteel/firesteel/master/connect/connectpb"
@@ -156,7 +157,7 @@ func (m *Manager) inWarmUpSession(ctx context.Context, server Server, f func(*se
 // query sends what spark.sql(query).collect() sends.
 func (c *session) query(query string) error {
 	relation := sql(query)
-	_, err := c.get("spark.sql.session.timeZone")
+	_, err := c.get(appconf.SQLSessionTimeZoneKey)
 	return errors.Join(err,
 		c.execute(&pb.Plan{Command: &pb.Command{SqlCommand: &pb.SqlCommand{Input: relation}}}),
 		c.call("AnalyzePlan", &pb.AnalyzePlanRequest{SessionId: c.id, UserContext: c.user,

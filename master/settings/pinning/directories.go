@@ -2,6 +2,7 @@ package pinning
 
 import (
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/job/jobconf"
 )
@@ -11,19 +12,19 @@ import (
 // describes the changes.
 func (p *plan) pinDirectories(sc *fsm.Schedule) (changes []string) {
 	properties := sc.Spec.Properties
-	hasProject := properties[driverspec.ProjectKey] != ""
-	isClient := properties[driverspec.ConnectClientKey] != ""
+	hasProject := properties[appconf.PythonProjectKey] != ""
+	isClient := properties[appconf.ConnectClientKey] != ""
 	hadLastingDir := hasProject && jobconf.HadLastingDirs(p.before, p.site.Master)
 	hadJobBase := hasProject && p.before.CreatedWithJobBase()
 	added := map[string]string{}
-	if properties[driverspec.JobDirKey] == "" && !hadLastingDir {
-		added[driverspec.JobDirKey] = driverspec.FreshJobDir
-		changes = append(changes, driverspec.JobDirKey+"="+driverspec.FreshJobDir+", so that each run still begins "+
-			"in an empty directory. To let its runs share their files, update it with --unset "+driverspec.JobDirKey)
+	if properties[appconf.JobDirKey] == "" && !hadLastingDir {
+		added[appconf.JobDirKey] = driverspec.FreshJobDir
+		changes = append(changes, appconf.JobDirKey+"="+driverspec.FreshJobDir+", so that each run still begins "+
+			"in an empty directory. To let its runs share their files, update it with --unset "+appconf.JobDirKey)
 	}
-	if isClient && properties[driverspec.PathBaseKey] == "" && !hadJobBase {
-		added[driverspec.PathBaseKey] = driverspec.ServerBase
-		changes = append(changes, driverspec.PathBaseKey+"="+driverspec.ServerBase+", so that Spark still resolves "+
+	if isClient && properties[appconf.PathBaseKey] == "" && !hadJobBase {
+		added[appconf.PathBaseKey] = driverspec.ServerBase
+		changes = append(changes, appconf.PathBaseKey+"="+driverspec.ServerBase+", so that Spark still resolves "+
 			"relative paths in the directory of its server")
 	}
 	if len(added) > 0 {

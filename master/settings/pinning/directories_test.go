@@ -5,7 +5,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
-	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 func TestSchedulesKeepTheirDirectories(t *testing.T) {
@@ -36,13 +36,13 @@ func TestSchedulesKeepTheirDirectories(t *testing.T) {
 		}
 		own := properties{}
 		if test.project {
-			own[driverspec.ProjectKey] = "p"
+			own[appconf.PythonProjectKey] = "p"
 		}
 		if test.connect {
-			own[driverspec.ConnectClientKey] = "default"
+			own[appconf.ConnectClientKey] = "default"
 		}
 		if test.jobDir != "" {
-			own[driverspec.JobDirKey] = test.jobDir
+			own[appconf.JobDirKey] = test.jobDir
 		}
 		c := newCluster(t, test.created, config.MasterFlags{}, file)
 		if test.stored != "" {
@@ -52,7 +52,7 @@ func TestSchedulesKeepTheirDirectories(t *testing.T) {
 		c.finishUpgrade()
 		sc, _ := c.State().Schedule(etl)
 		got := sc.Spec.Properties
-		if got[driverspec.JobDirKey] != test.wantDir || got[driverspec.PathBaseKey] != test.wantBase {
+		if got[appconf.JobDirKey] != test.wantDir || got[appconf.PathBaseKey] != test.wantBase {
 			t.Errorf("%+v: properties = %v", test, got)
 		}
 	}

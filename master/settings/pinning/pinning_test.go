@@ -13,7 +13,6 @@ import (
 	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/internal/config/appconf"
-	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/job/jobconf"
 	"github.com/firesteel/firesteel/internal/storage"
 )
@@ -75,7 +74,7 @@ func (c *cluster) putSchedule(resource string, own properties, catalog *fsm.Fixe
 }
 
 // ofProject has the properties of a schedule whose directory needs no pin.
-var ofProject = properties{driverspec.ProjectKey: "p", driverspec.JobDirKey: "etl"}
+var ofProject = properties{appconf.PythonProjectKey: "p", appconf.JobDirKey: "etl"}
 
 var etl = fsm.ScheduleKey{Owner: "ana", Name: "etl"}
 

@@ -68,12 +68,12 @@ func FromSettings(setting func(key string) string) Request {
 	}
 	return Request{
 		Queue:      appconf.Queue(setting),
-		Priority:   cmp.Or(get("spark.firesteel.priority"), get(executorEnv+"FIRESTEEL_PRIORITY")),
-		Labels:     config.SplitList(cmp.Or(get("spark.firesteel.labels"), get(executorEnv+"FIRESTEEL_LABELS"))),
-		ViewUsers:  both("spark.ui.view.acls", executorEnv+"FIRESTEEL_VIEW_USERS"),
-		ViewGroups: both("spark.ui.view.acls.groups", executorEnv+"FIRESTEEL_VIEW_GROUPS"),
+		Priority:   cmp.Or(get(appconf.PriorityKey), get(executorEnv+"FIRESTEEL_PRIORITY")),
+		Labels:     config.SplitList(cmp.Or(get(appconf.LabelsKey), get(executorEnv+"FIRESTEEL_LABELS"))),
+		ViewUsers:  both(appconf.UIViewACLsKey, executorEnv+"FIRESTEEL_VIEW_USERS"),
+		ViewGroups: both(appconf.UIViewACLsGroupsKey, executorEnv+"FIRESTEEL_VIEW_GROUPS"),
 		Secrets:    config.SplitList(get(secretref.ListProperty)),
 
-		ReplaceAfter: cmp.Or(get("spark.firesteel.replaceAfter"), get(executorEnv+"FIRESTEEL_REPLACE_AFTER")),
+		ReplaceAfter: cmp.Or(get(appconf.ReplaceAfterKey), get(executorEnv+"FIRESTEEL_REPLACE_AFTER")),
 	}
 }

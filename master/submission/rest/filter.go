@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	jose "github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 )
@@ -23,7 +24,7 @@ const jwsFilter = "org.apache.spark.ui.JWSFilter"
 // ErrFilter is returned for filters in spark.master.rest.filters that are not supported or not
 // configured. The master does not start then: without the filter, requests that it should refuse
 // would be accepted.
-var ErrFilter = errors.New("spark.master.rest.filters")
+var ErrFilter = errors.New(appconf.MasterRESTFiltersKey)
 
 // NewFilter returns the filter for spark.master.rest.filters: names are its classes, parameter
 // returns the value of spark.CLASS.param.NAME.

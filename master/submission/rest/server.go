@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/web/sparkjson"
 	"github.com/firesteel/firesteel/lib/textfile"
@@ -61,12 +62,9 @@ const BackupPrefix = "Current state is not alive"
 // maxBody bounds a request. The largest real ones carry a class path of some kilobytes.
 const maxBody = 8 << 20
 
-// IdempotencyKey is the header that makes the repetition of a request harmless, and
-// IdempotencyProperty the property for clients that cannot set headers.
-const (
-	IdempotencyKey      = "Idempotency-Key"
-	IdempotencyProperty = driverspec.IdempotencyProperty
-)
+// IdempotencyKey is the header that makes the repetition of a request harmless. Clients that cannot set headers use
+// the property appconf.IdempotencyKey.
+const IdempotencyKey = "Idempotency-Key"
 
 // KillAllSubmitted is the message of a request to end all drivers, and the others those about one
 // driver. Tools look for them.
@@ -215,7 +213,7 @@ func (h *Handler) create(r *http.Request, _ string) answer {
 	}
 	key := r.Header.Get(IdempotencyKey)
 	if key == "" {
-		key = req.Properties[IdempotencyProperty]
+		key = req.Properties[appconf.IdempotencyKey]
 	}
 	driver, err := h.Backend.Create(r.Context(), req, key)
 	doc := sparkjson.Object{{Key: "action", Value: "CreateSubmissionResponse"}, {Key: "success", Value: err == nil}}

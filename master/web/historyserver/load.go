@@ -12,6 +12,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/eventlog"
 	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/master/connect/servers"
@@ -42,9 +43,9 @@ func (h *History) specFor(a *fsm.App) servers.Spec {
 		Kind: fsm.HistoryServer, By: admission.Submitter{User: a.Owner}, System: true, Name: release,
 		Version: release, Idle: h.deps.Settings.IdleTimeout,
 		Properties: map[string]string{
-			"spark.driver.memory": strconv.Itoa(h.deps.Settings.MemoryMiB) + "m",
-			javaOptionsKey:        "-XX:+ExitOnOutOfMemoryError",
-			eventlog.EnabledKey:   "false",
+			appconf.DriverMemoryKey:           strconv.Itoa(h.deps.Settings.MemoryMiB) + "m",
+			appconf.DriverExtraJavaOptionsKey: "-XX:+ExitOnOutOfMemoryError",
+			eventlog.EnabledKey:               "false",
 		},
 	}
 }

@@ -24,8 +24,6 @@ import (
 	"github.com/firesteel/firesteel/spark/messages"
 )
 
-const javaOptionsKey = "spark.driver.extraJavaOptions"
-
 var (
 	// builtIn are the schemes of the remote file systems that every Spark has.
 	builtIn = []string{"hdfs", "viewfs", "webhdfs", "swebhdfs"}
@@ -64,9 +62,9 @@ func (h *History) specsFor(a *fsm.App) []servers.Spec {
 		own.Properties[storage.CatalogProperty] = name
 	}
 	versions = slices.AppendSeq(versions, maps.Values(catalogVersions))
-	options := plain.Properties[javaOptionsKey] + own.Properties[javaOptionsKey]
+	options := plain.Properties[appconf.DriverExtraJavaOptionsKey] + own.Properties[appconf.DriverExtraJavaOptionsKey]
 	maps.Copy(own.Properties, plain.Properties)
-	own.Properties[javaOptionsKey], own.Properties[config.KeySparkDefaults] = options, "true"
+	own.Properties[appconf.DriverExtraJavaOptionsKey], own.Properties[config.KeySparkDefaults] = options, "true"
 	slices.Sort(versions)
 	digest := sha256.Sum256(fmt.Appendf(nil, "%q %q %d", own.Properties, own.Environment, slices.Compact(versions)))
 	own.Name += fmt.Sprintf("+%x", digest[:8])
@@ -93,18 +91,18 @@ func storageProperties(given map[string]string, hasConnector bool) map[string]st
 	maps.DeleteFunc(properties, func(key, _ string) bool {
 		return !appconf.ReachesStorage(key) && (hasConnector || !appconf.AddsLibraries(key))
 	})
-	jars := slices.DeleteFunc(config.SplitList(given["spark.jars"]), func(jar string) bool {
+	jars := slices.DeleteFunc(config.SplitList(given[appconf.JarsKey]), func(jar string) bool {
 		return hasConnector || !connectorJar.MatchString(path.Base(jar))
 	})
-	delete(properties, "spark.jars")
+	delete(properties, appconf.JarsKey)
 	if len(jars) > 0 {
-		properties["spark.jars"] = strings.Join(jars, ",")
+		properties[appconf.JarsKey] = strings.Join(jars, ",")
 	}
 	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`)
-	options := given["spark.driver.defaultJavaOptions"] + " " + given[javaOptionsKey]
+	options := given[appconf.DriverDefaultJavaOptionsKey] + " " + given[appconf.DriverExtraJavaOptionsKey]
 	for _, option := range driverspec.SplitCommand(options) {
 		if networkOption.MatchString(option) {
-			properties[javaOptionsKey] += ` "` + escape.Replace(option) + `"`
+			properties[appconf.DriverExtraJavaOptionsKey] += ` "` + escape.Replace(option) + `"`
 		}
 	}
 	return properties

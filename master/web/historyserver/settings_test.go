@@ -9,6 +9,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/master/connect/servers"
 	"github.com/firesteel/firesteel/spark/messages"
 	"github.com/firesteel/firesteel/spark/releases"
@@ -49,7 +50,7 @@ func TestServerGetsTheStorageSettingsOfItsApplication(t *testing.T) {
 		"spark.hadoop.fs.s3a.path.style.access": "true", "spark.driver.extraClassPath": "/s3/*",
 		"spark.jars": "/hadoop-aws.jar", "spark.firesteel.secret.AWS_SECRET_ACCESS_KEY": "key",
 		"spark.firesteel.submission.sparkDefaults": "true",
-		javaOptionsKey: `-XX:+ExitOnOutOfMemoryError "-Djavax.net.ssl.trustStore=/my ca"`})
+		appconf.DriverExtraJavaOptionsKey:          `-XX:+ExitOnOutOfMemoryError "-Djavax.net.ssl.trustStore=/my ca"`})
 	if !maps.Equal(own.Properties, want) || !maps.Equal(own.Environment, map[string]string{"AWS_REGION": "eu-1"}) {
 		t.Errorf("got  %v, %v\nwant %v", own.Properties, own.Environment, want)
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/lib/redact"
 	"github.com/firesteel/firesteel/spark/javaser"
@@ -27,7 +28,7 @@ func (v *view) submitted(d *fsm.Driver) *submitted {
 	}
 	out := &submitted{Program: v.server.redact("", withoutQuery(desc.JarURL))}
 	driverspec.CommandOf(&desc.Command).DeleteFunc(func(key, value string) bool {
-		if key != "spark.submit.deployMode" || value != "client" { // of the spark-submit that runs a script
+		if key != appconf.SubmitDeployModeKey || value != "client" { // of the spark-submit that runs a script
 			out.Settings = append(out.Settings, setting{key, v.server.redact(key, value)})
 		}
 		return true

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/jvm/jars"
 	"github.com/firesteel/firesteel/internal/teamcatalog"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -21,7 +22,7 @@ func TestKeptCatalogOutranksTheWorkersFile(t *testing.T) {
 	java, err := spark.JavaHome()
 	check(t, err)
 	check(t, spark.Compile(t.Context(), release, dir, "testdata/KeptCatalog.java"))
-	sales := &clusterpb.TeamCatalog{Name: "sales", Properties: map[string]string{teamcatalog.WarehouseKey: "/team"}}
+	sales := &clusterpb.TeamCatalog{Name: "sales", Properties: map[string]string{appconf.SQLWarehouseDirKey: "/team"}}
 	for name, content := range map[string][]byte{"catalog.jar": jars.Catalog.Bytes(), "writes.jar": jars.Writes.Bytes(),
 		"catalogs": config.FormatProperties(teamcatalog.File([]*clusterpb.TeamCatalog{sales}, "sales"))} {
 		check(t, os.WriteFile(filepath.Join(dir, name), content, 0o644))

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/lib/diskspace"
 	"github.com/firesteel/firesteel/lib/units"
 )
@@ -18,7 +19,7 @@ const LimitVariable = "FIRESTEEL_DISK_LIMIT"
 func (g *Guard) limitOf(c *consumer) (limit int64, source string) {
 	if !c.isUser() {
 		if site := g.cfg.Settings.AppLimit; c.Limit == 0 || site > 0 && site < c.Limit {
-			return site, "spark.firesteel.worker.disk.appLimit"
+			return site, appconf.WorkerDiskAppLimitKey
 		}
 		return c.Limit, "spark.executorEnv." + LimitVariable
 	}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/machine"
 	"github.com/firesteel/firesteel/lib/subprocess"
@@ -49,7 +50,7 @@ type interpreter struct {
 func (c *Cache) interpreterFor(ctx context.Context, r Request, need Need) (interpreter, error) {
 	if need.Version != "" && !minorVersion.MatchString(need.Version) {
 		return interpreter{}, fmt.Errorf("%w: invalid %s %.20q: use a minor version, such as 3.13", ErrInstall,
-			driverspec.PythonVersionKey, need.Version)
+			appconf.PythonVersionKey, need.Version)
 	}
 	name := cmp.Or(need.Interpreter, need.Default)
 	if strings.Contains(name, "/") && !filepath.IsAbs(name) { // in an archive
@@ -91,7 +92,7 @@ func (c *Cache) matchVersion(ctx context.Context, r Request, need Need) (found i
 		return found, fmt.Errorf("%w: the client has Python %s, which the worker lacks, or has without the packages "+
 			"of PySpark. To download what is missing, set %s=%[2]s in the session, or "+
 			"spark.firesteel.worker.python.downloads=true on the workers; or select an interpreter with %[4]s",
-			ErrInstall, need.Version, driverspec.PythonVersionKey, driverspec.InterpreterKey)
+			ErrInstall, need.Version, appconf.PythonVersionKey, appconf.PysparkPythonKey)
 	}
 	if !installed {
 		r.download = need.Version
@@ -150,7 +151,7 @@ func (r *runner) download(ctx context.Context) error {
 		command = []string{uv, "python", "install", "--no-cache", "--no-bin", "--install-dir", e.path("env"), version}
 	} else {
 		return fmt.Errorf("%w: Python %s not found on the worker: install python%[2]s, uv or micromamba there, or "+
-			"select an interpreter with %s", ErrInstall, version, driverspec.InterpreterKey)
+			"select an interpreter with %s", ErrInstall, version, appconf.PysparkPythonKey)
 	}
 	tool := filepath.Base(command[0])
 	fmt.Fprintf(r.request.Output, "Downloading Python %s with %s\n", version, tool)

@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/test/harness/spark"
 	"github.com/firesteel/firesteel/test/testutil/testtool"
@@ -142,9 +143,10 @@ func (l *laptop) install(s submission) (env Environment, log string, err error) 
 	maps.Copy(r.Env, config.Env{"HOME": l.t.TempDir(), "UV_HTTP_RETRIES": "0", "PIP_RETRIES": "0",
 		"UV_DEFAULT_INDEX": l.mirror.simple(), "PIP_INDEX_URL": l.mirror.simple(),
 		"UV_FIND_LINKS": l.env["BACKENDS"], "PIP_FIND_LINKS": l.env["BACKENDS"]})
-	env, err = l.Select(l.t.Context(), *r, Need{Requirements: s.Properties[driverspec.RequirementsKey],
-		Values: driverspec.RequirementsValues(s.Properties), Resolved: s.Properties[driverspec.ResolvedKey] == "true",
-		Version: s.Properties[driverspec.PythonVersionKey], Default: "python3", Path: l.path})
+	env, err = l.Select(l.t.Context(), *r, Need{Requirements: s.Properties[appconf.PythonRequirementsKey],
+		Values:   driverspec.RequirementsValues(s.Properties),
+		Resolved: s.Properties[appconf.PythonResolvedKey] == "true",
+		Version:  s.Properties[appconf.PythonVersionKey], Default: "python3", Path: l.path})
 	return env, output.String(), err
 }
 

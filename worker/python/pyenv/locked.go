@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
@@ -59,7 +60,7 @@ func (r *runner) installLocked(ctx context.Context, requirements string, install
 		return r.installBatches(ctx, lines, sources, host, install)
 	}
 	mismatch := fmt.Sprintf("the project is locked for Python %s, but %s selects Python %s; submit it with %s=%[3]s",
-		sources.Python, driverspec.InterpreterKey, host.python, driverspec.PythonVersionKey)
+		sources.Python, appconf.PysparkPythonKey, host.python, appconf.PythonVersionKey)
 	fmt.Fprintf(r.request.Output, "Warning: packages from PyPI get the locked versions, but their hashes are not "+
 		"checked, because %s\n", mismatch)
 	if err := r.installBatches(ctx, lines, sources, host, install); err != nil {

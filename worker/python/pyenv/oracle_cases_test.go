@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
 )
@@ -89,7 +90,8 @@ var installerCases = map[string]func(*laptop){
 	"index of a requirements file precedes the mirror": func(l *laptop) {
 		l.write("job/requirements.txt", "")
 		packed := l.pack()
-		packed.Properties = map[string]string{driverspec.RequirementsKey: "--index-url " + l.corp.simple() + "\nrates"}
+		packed.Properties = map[string]string{appconf.PythonRequirementsKey: "--index-url " + l.corp.simple() +
+			"\nrates"}
 		l.expect(l.onCluster(packed), "rates origin corp")
 	},
 	"passwords": func(l *laptop) {
@@ -101,7 +103,7 @@ var installerCases = map[string]func(*laptop){
 			l.corp.login.Store("expired")
 			l.cfg.Dir += "-other"
 			_, log, err := l.install(packed)
-			shown := fmt.Sprint(log, err, packed.messages, packed.Properties[driverspec.RequirementsKey])
+			shown := fmt.Sprint(log, err, packed.messages, packed.Properties[appconf.PythonRequirementsKey])
 			l.expect(shown, ".netrc and keyrings are not sent")
 			if err == nil || strings.Contains(shown, "Summer") {
 				l.t.Errorf("want an error without the password:\n%s", shown)
@@ -127,7 +129,7 @@ var installerCases = map[string]func(*laptop){
 			"rates @ " + address + "/" + ratesWheel} {
 			l.write("job/requirements.txt", text)
 			packed := l.matches("rm -rf .venv; "+withRequirements, "rates origin corp")
-			shown := packed.messages + packed.Properties[driverspec.RequirementsKey]
+			shown := packed.messages + packed.Properties[appconf.PythonRequirementsKey]
 			if strings.Contains(shown, "Summer") {
 				l.t.Errorf("the password is in:\n%s", shown)
 			}
@@ -324,7 +326,7 @@ var projectCases = map[string]func(*laptop){
 		l.write("job/.python-version", "3.99")
 		l.write("job/pyproject.toml", pyproject("app", "'rates'")+corpIndex)
 		packed := l.pack()
-		delete(packed.Properties, driverspec.PythonVersionKey) // spark.pyspark.python takes precedence
+		delete(packed.Properties, appconf.PythonVersionKey) // spark.pyspark.python takes precedence
 		_, log, _ := l.install(packed)
 		l.expect(log, "the project is locked for Python 3.99")
 		l.expect(l.onCluster(packed), "rates origin corp")

@@ -84,7 +84,7 @@ type Request struct {
 	Output       io.Writer    // receives the installer's output
 
 	// Select sets these.
-	resolved bool     // see driverspec.ResolvedKey
+	resolved bool     // see appconf.PythonResolvedKey
 	pins     versions // constrain the installer
 	download string   // the minor version of an interpreter, which is then all that the entry has
 }

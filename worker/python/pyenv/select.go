@@ -15,7 +15,7 @@ import (
 type Need struct {
 	Requirements string            // the text of a requirements file; may be empty
 	Values       map[string]string // for ${NAME} in the requirements; secret
-	Resolved     bool              // see driverspec.ResolvedKey
+	Resolved     bool              // see appconf.PythonResolvedKey
 	// Pins are those of the Environment that another worker has built for the same need; may be empty.
 	Pins string
 

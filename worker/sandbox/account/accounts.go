@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 // Accounts chooses the accounts of executors and drivers.
@@ -26,11 +27,6 @@ var (
 	ErrRoot = errors.New("executors and drivers would run as root")
 	// ErrPrivileges is returned if the worker may not run programs as other accounts.
 	ErrPrivileges = errors.New("this worker is not permitted to run processes as other accounts")
-)
-
-const (
-	key     = "spark.firesteel.worker.runAs"
-	keyRoot = "spark.firesteel.worker.allowRoot"
 )
 
 // firstUser is the lowest number of an account that is a person's, as usual. A user of the cluster
@@ -72,7 +68,7 @@ func checkDistinct(settings config.RunAs) error {
 		}
 		if first, taken := holders[account.UID]; taken {
 			return fmt.Errorf("%s: users %s and %s would share the account %s: give each an account, or set "+
-				"spark.firesteel.worker.isolateUsers=false", key, first, user, account)
+				"spark.firesteel.worker.isolateUsers=false", appconf.WorkerRunAsKey, first, user, account)
 		}
 		holders[account.UID] = user
 	}
@@ -107,7 +103,7 @@ func (a *Accounts) check(name string, dirs []string) error {
 	for _, dir := range dirs {
 		if err := account.canEnter(dir); err != nil {
 			errs = append(errs, fmt.Errorf("%s: account %s cannot use a directory that its applications need: %w; "+
-				"make it readable, or choose another directory or account", key, account, err))
+				"make it readable, or choose another directory or account", appconf.WorkerRunAsKey, account, err))
 		}
 	}
 	return errors.Join(errs...)
@@ -116,7 +112,8 @@ func (a *Accounts) check(name string, dirs []string) error {
 // privileged returns an error if this process cannot run programs as other accounts.
 func (a *Accounts) privileged() error {
 	if missing := missingCapabilities(); len(missing) > 0 {
-		return fmt.Errorf("%s: %w: run it as root, or give it %s", key, ErrPrivileges, strings.Join(missing, ", "))
+		return fmt.Errorf("%s: %w: run it as root, or give it %s", appconf.WorkerRunAsKey, ErrPrivileges,
+			strings.Join(missing, ", "))
 	}
 	return nil
 }
@@ -142,7 +139,7 @@ func (a *Accounts) CheckRoot() error {
 		return nil
 	}
 	return fmt.Errorf("%w, because this worker runs as root: set %s to another account, run the worker as another "+
-		"user, or set %s=true", ErrRoot, key, keyRoot)
+		"user, or set %s=true", ErrRoot, appconf.WorkerRunAsKey, appconf.WorkerAllowRootKey)
 }
 
 // For returns the account for programs of a user; nil for the worker's own. user is "" if all programs
@@ -158,9 +155,9 @@ func (a *Accounts) For(user string) (*Account, error) {
 	switch {
 	case name == "" && user == "", name == config.SameName && user == "":
 		return nil, fmt.Errorf("%w: the application uses the shared secret, and %s has no default account",
-			ErrNoAccount, key)
+			ErrNoAccount, appconf.WorkerRunAsKey)
 	case name == "":
-		return nil, fmt.Errorf("%w: add %s to %s", ErrNoAccount, user, key)
+		return nil, fmt.Errorf("%w: add %s to %s", ErrNoAccount, user, appconf.WorkerRunAsKey)
 	case name != config.SameName:
 		return a.lookup(name)
 	}
@@ -169,7 +166,8 @@ func (a *Accounts) For(user string) (*Account, error) {
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ErrNoAccount, err)
 	case account.Name != user || account.UID < firstUser:
-		return nil, fmt.Errorf("%w: %s is a system account here; name it in %s to use it", ErrNoAccount, user, key)
+		return nil, fmt.Errorf("%w: %s is a system account here; name it in %s to use it", ErrNoAccount, user,
+			appconf.WorkerRunAsKey)
 	}
 	return account, nil
 }
@@ -179,9 +177,10 @@ func (a *Accounts) lookup(name string) (*Account, error) {
 	account, err := Lookup(name)
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("%s: %w", key, err)
+		return nil, fmt.Errorf("%s: %w", appconf.WorkerRunAsKey, err)
 	case account.UID == 0 && !a.settings.AllowRoot:
-		return nil, fmt.Errorf("%s: %w; to allow it, set %s=true", key, ErrRoot, keyRoot)
+		return nil, fmt.Errorf("%s: %w; to allow it, set %s=true", appconf.WorkerRunAsKey, ErrRoot,
+			appconf.WorkerAllowRootKey)
 	case int(account.UID) == os.Geteuid():
 		return nil, nil //nolint:nilnil // the worker's own
 	}

@@ -10,12 +10,11 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
 // Managed users need no accounts on the worker's host. Each has a number that the cluster never reuses, and
 // runs as the UID and GID base+number, which is the same on all workers.
-
-const keyUIDBase = "spark.firesteel.worker.uidBase"
 
 // Privileged reports whether this process can run programs as other accounts.
 func Privileged() bool { return len(missingCapabilities()) == 0 }
@@ -37,7 +36,7 @@ func (a *Accounts) checkManaged(dirs []string) error {
 	probe := a.generate(1)
 	if err := probe.Do(func() error { return nil }); err != nil {
 		return fmt.Errorf("UID %d is not available, as in a user namespace: set %s to a mapped range", probe.UID,
-			keyUIDBase)
+			appconf.WorkerUIDBaseKey)
 	}
 	for _, dir := range dirs {
 		if probe.canEnter(dir) != nil {

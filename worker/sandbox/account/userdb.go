@@ -16,6 +16,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/lib/atomicfile"
 	"golang.org/x/sys/unix"
 )
@@ -115,7 +116,8 @@ func (db *userDB) register(a *Account) error {
 			return fmt.Errorf("register account %s: %w", a, err)
 		}
 	} else if name != a.Name {
-		return fmt.Errorf("UID %d belongs to account %s: set %s to an unused range", a.UID, name, keyUIDBase)
+		return fmt.Errorf("UID %d belongs to account %s: set %s to an unused range", a.UID, name,
+			appconf.WorkerUIDBaseKey)
 	}
 	if db.registered == nil {
 		db.registered = map[uint32]bool{}

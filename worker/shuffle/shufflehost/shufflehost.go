@@ -10,6 +10,7 @@ import (
 	"net"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/lib/limits"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/spark/auth"
@@ -88,8 +89,8 @@ func (h *Host) start(ctx context.Context) error {
 		if settings.Port, secret, err = h.startRelay(settings.Port); err != nil {
 			return err
 		}
-		for _, key := range []string{"spark.ssl.rpc.enabled", "spark.network.crypto.enabled",
-			"spark.authenticate.enableSaslEncryption"} {
+		for _, key := range []string{appconf.SSLRPCEnabledKey, appconf.NetworkCryptoEnabledKey,
+			appconf.AuthenticateEnableSASLEncryptionKey} {
 			properties[key] = "false" // between the relay and the service, on this machine
 		}
 	}

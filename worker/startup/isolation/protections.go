@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/lib/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/worker/sandbox/cgroups"
@@ -62,11 +63,11 @@ func (i *Isolation) separateAccounts() *clusterpb.Protection {
 
 func (i *Isolation) memoryLimitOfEach() *clusterpb.Protection {
 	set := i.Memory.Overhead != config.MemorySize{}
-	return protection("memory limit per process", "", unlessSet(set, "spark.firesteel.worker.memoryOverhead"))
+	return protection("memory limit per process", "", unlessSet(set, appconf.WorkerMemoryOverheadKey))
 }
 
 func (i *Isolation) memoryLimitOfAll() *clusterpb.Protection {
-	problem := unlessSet(i.Memory.All > 0, "spark.firesteel.worker.memoryLimit")
+	problem := unlessSet(i.Memory.All > 0, appconf.WorkerMemoryLimitKey)
 	if i.deps.Spark.Isolation.MemoryLimitAuto {
 		problem = i.Memory.Groups.Problem(cgroups.Memory)
 	}
@@ -100,5 +101,5 @@ func (i *Isolation) diskGuard() *clusterpb.Protection {
 func (i *Isolation) diskLimit() *clusterpb.Protection {
 	limit := i.deps.Spark.Disk.AppLimit
 	return protection("disk limit per application", units.Bytes(limit),
-		unlessSet(limit > 0, "spark.firesteel.worker.disk.appLimit"))
+		unlessSet(limit > 0, appconf.WorkerDiskAppLimitKey))
 }

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/lib/diskspace"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/worker/disk/workdir"
@@ -24,7 +25,7 @@ func (i *Isolation) OpenTemporary(c *launch.Config) (err error) {
 				"set SPARK_LOCAL_DIRS and SPARK_WORKER_DIR to a disk", "dir", dir)
 		}
 	}
-	if i.noView = unlessSet(spark.Isolation.PrivateView, "spark.firesteel.worker.privateView"); i.noView != nil {
+	if i.noView = unlessSet(spark.Isolation.PrivateView, appconf.WorkerPrivateViewKey); i.noView != nil {
 		i.hideProcesses(c)
 		return nil
 	}
@@ -36,7 +37,7 @@ func (i *Isolation) OpenTemporary(c *launch.Config) (err error) {
 }
 
 func (i *Isolation) hideProcesses(c *launch.Config) {
-	i.noHiding = unlessSet(i.deps.Spark.Isolation.HideProcesses, "spark.firesteel.worker.hideProcesses")
+	i.noHiding = unlessSet(i.deps.Spark.Isolation.HideProcesses, appconf.WorkerHideProcessesKey)
 	if i.noHiding != nil {
 		return
 	}

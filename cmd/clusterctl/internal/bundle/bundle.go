@@ -26,6 +26,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/overview"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/settings"
 	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/version"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/lib/atomicfile"
@@ -158,7 +159,7 @@ func (b *bundle) collect(ctx context.Context, cl *client.Client, say func(string
 	config, err := settings.Fetch(ctx, cl)
 	b.addJSON("settings.json", config, err)
 	for _, s := range cmp.Or(config, &settings.Report{}).Settings {
-		if s.Name != "spark.redaction.regex" || !s.Given {
+		if s.Name != appconf.RedactionRegexKey || !s.Given {
 			continue
 		}
 		if names, err := regexp.Compile(s.Value); err == nil {

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/cmd/internal/metastore"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/internal/teamcatalog"
 )
@@ -86,18 +87,18 @@ func (d Definition) inGroupDirectory(format string) map[string]string {
 
 // hive returns the settings of a catalog in a Hive metastore.
 func (d Definition) hive(warehouse, format string) map[string]string {
-	p := map[string]string{warehouseKey: warehouse, "spark.sql.catalogImplementation": "hive",
+	p := map[string]string{appconf.SQLWarehouseDirKey: warehouse, appconf.SQLCatalogImplementationKey: "hive",
 		"spark.sql.legacy.createHiveTableByDefault": "false"}
 	if d.Database != "" {
 		for key, value := range d.database(teamcatalog.Reference(PasswordVariable)).HiveProperties() {
 			p["spark.hadoop."+key] = value
 		}
 	}
-	p["spark.hadoop.hive.metastore.uris"] = d.Metastore // an empty value overrides a metastore of the site
+	p[appconf.HadoopHiveMetastoreURIsKey] = d.Metastore // an empty value overrides a metastore of the site
 	if format == Delta {
-		p["spark.sql.extensions"] = "io.delta.sql.DeltaSparkSessionExtension"
+		p[appconf.SQLExtensionsKey] = "io.delta.sql.DeltaSparkSessionExtension"
 		p["spark.sql.catalog.spark_catalog"] = "org.apache.spark.sql.delta.catalog.DeltaCatalog"
-		p["spark.sql.sources.default"] = Delta
+		p[appconf.SQLSourcesDefaultKey] = Delta
 		// By default, Delta Lake reads a table's log with 50 tasks and caches it. A Connect server would start an
 		// executor for each task, and dynamic allocation never releases one that has cached data.
 		p["spark.databricks.delta.snapshotPartitions"] = "2"
@@ -170,16 +171,16 @@ func (d Definition) iceberg(warehouse string) map[string]string {
 			"jdbc.password": teamcatalog.Reference(PasswordVariable), "jdbc.schema-version": "V1"}) // V1 has views
 	}
 	p := map[string]string{
-		"spark.sql.extensions":      "org.apache.iceberg.spark.extensions.IcebergSparkSessionExtensions",
-		"spark.sql.catalog." + name: "org.apache.iceberg.spark.SparkCatalog", "spark.sql.defaultCatalog": name,
+		appconf.SQLExtensionsKey:    "org.apache.iceberg.spark.extensions.IcebergSparkSessionExtensions",
+		"spark.sql.catalog." + name: "org.apache.iceberg.spark.SparkCatalog", appconf.SQLDefaultCatalogKey: name,
 		// Spark's own catalog is unused. It must neither lock the user's private one nor need a local directory.
-		"spark.sql.catalogImplementation": "in-memory", warehouseKey: warehouse + unusedWarehouse,
+		appconf.SQLCatalogImplementationKey: "in-memory", appconf.SQLWarehouseDirKey: warehouse + unusedWarehouse,
 	}
 	for key, value := range options {
 		p["spark.sql.catalog."+name+"."+key] = value
 	}
 	if d.REST != "" { // its server chooses the locations
-		p["spark.hadoop.fs.s3.impl"] = "org.apache.hadoop.fs.s3a.S3AFileSystem"
+		p[appconf.HadoopFSS3ImplKey] = "org.apache.hadoop.fs.s3a.S3AFileSystem"
 	}
 	return p
 }
@@ -191,6 +192,7 @@ func (d Definition) managedByServer() map[string]string {
 	prefix := teamcatalog.IcebergPrefix(p)
 	delete(p, prefix+"io-impl")
 	p[prefix+"header.X-Iceberg-Access-Delegation"] = "vended-credentials"
-	p[warehouseKey] = "file:/proc" // Spark's own catalog needs a directory that exists, and must save nothing
+	// Spark's own catalog needs a directory that exists, and must save nothing
+	p[appconf.SQLWarehouseDirKey] = "file:/proc"
 	return p
 }

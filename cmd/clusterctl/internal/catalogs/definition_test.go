@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/teamcatalog"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
@@ -86,7 +87,8 @@ func TestInvalidDefinitions(t *testing.T) {
 		}
 	}
 	for _, endpoint := range []string{"s3.example:9000", "https://s3.example/lake", "https://u:p@s3.example", "%"} {
-		if err := newChange(t, "lake", map[string]string{warehouseKey: lake}).SetStore(endpoint, ""); err == nil {
+		if err := newChange(t, "lake", map[string]string{appconf.SQLWarehouseDirKey: lake}).SetStore(endpoint,
+			""); err == nil {
 			t.Errorf("the endpoint %s is accepted", endpoint)
 		}
 	}
@@ -158,7 +160,7 @@ func TestMoveKeepsTheNameOfARESTWarehouse(t *testing.T) {
 
 func TestAmazonSettings(t *testing.T) {
 	const bucket = teamcatalog.BucketPrefix + "lake."
-	change := newChange(t, "lake", map[string]string{warehouseKey: "s3a://lake/a",
+	change := newChange(t, "lake", map[string]string{appconf.SQLWarehouseDirKey: "s3a://lake/a",
 		bucket + "encryption.key": "arn:aws:kms:eu-west-1:1:key/k"})
 	scope.Must(t, errors.Join(change.SetStore("https://s3.eu-west-1.amazonaws.com", ""),
 		teamcatalog.Check(change.Catalog)))

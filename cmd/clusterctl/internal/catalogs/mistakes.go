@@ -4,12 +4,13 @@ import (
 	"os"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/teamcatalog"
 )
 
 // warnOfMistakes reports parts of a valid change that are unlikely to have the intended effect.
 func (c *Change) warnOfMistakes() {
-	const extensions, globalEndpoint = "spark.sql.extensions", "spark.hadoop.fs.s3a.endpoint"
+	const extensions, globalEndpoint = appconf.SQLExtensionsKey, appconf.HadoopFSS3AEndpointKey
 	before, after := c.before.GetProperties(), c.Catalog.GetProperties()
 	if !strings.Contains(after[extensions], before[extensions]) {
 		c.Warn("%s replaces %s: to keep that, list both with a comma", extensions, before[extensions])

@@ -10,12 +10,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/teamcatalog"
 )
 
 const (
-	warehouseKey = teamcatalog.WarehouseKey
-	// unusedWarehouse follows an Iceberg warehouse in the value of warehouseKey.
+	// unusedWarehouse follows an Iceberg warehouse in the value of appconf.SQLWarehouseDirKey.
 	unusedWarehouse = "/spark_catalog"
 )
 
@@ -56,7 +56,7 @@ func normalizeWarehouse(text, format string) (string, error) {
 
 // warehouseWarning returns a warning about the warehouse in the settings of a catalog, or "".
 func warehouseWarning(properties map[string]string) string {
-	scheme, _, _ := strings.Cut(properties[warehouseKey], ":")
+	scheme, _, _ := strings.Cut(properties[appconf.SQLWarehouseDirKey], ":")
 	switch {
 	case !slices.Contains(usualSchemes, scheme):
 		return fmt.Sprintf("unknown file system %q in --warehouse: Hadoop needs a connector for it; S3 is s3a", scheme)
@@ -83,13 +83,13 @@ func (c *Change) MoveWarehouse(to, endpoint string) error {
 	}
 	before := bucketPrefix(properties)
 	if iceberg != "" {
-		named := rest && properties[iceberg+"warehouse"]+unusedWarehouse != properties[warehouseKey]
+		named := rest && properties[iceberg+"warehouse"]+unusedWarehouse != properties[appconf.SQLWarehouseDirKey]
 		if !named {
 			properties[iceberg+"warehouse"] = warehouse
 		}
 		warehouse += unusedWarehouse
 	}
-	properties[warehouseKey] = warehouse
+	properties[appconf.SQLWarehouseDirKey] = warehouse
 	if warning := warehouseWarning(properties); warning != "" {
 		c.Warn("%s", warning)
 	}
@@ -119,7 +119,7 @@ func settingsOf(properties map[string]string, prefix string) map[string]string {
 
 // bucketPrefix returns the beginning of the settings for the warehouse's bucket, or "" if it is not on S3.
 func bucketPrefix(properties map[string]string) string {
-	if u, err := url.Parse(properties[warehouseKey]); err == nil && u.Scheme == "s3a" {
+	if u, err := url.Parse(properties[appconf.SQLWarehouseDirKey]); err == nil && u.Scheme == "s3a" {
 		return teamcatalog.BucketPrefix + u.Host + "."
 	}
 	return ""

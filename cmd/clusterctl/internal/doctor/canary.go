@@ -14,6 +14,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/diagnose"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/overview"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/jvm/canary"
 	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/lib/units"
@@ -158,15 +159,16 @@ func (r *canaryRun) submit(ctx context.Context, webURL string) error {
 	request := canary.Request(webURL, r.version)
 	request.IdempotencyKey = "doctor-" + rand.Text()
 	if r.label != "" {
-		request.Properties["spark.firesteel.labels"] = r.label
+		request.Properties[appconf.LabelsKey] = r.label
 	}
 	if r.shuffleCores > 0 {
 		request.Args = []string{"shuffle"}
-		delete(request.Properties, "spark.executor.cores") // one executor on each worker
+		delete(request.Properties, appconf.ExecutorCoresKey) // one executor on each worker
 		// The first executor runs no task until the last one has registered, and must not be drained as idle.
 		request.Properties["spark.executorEnv."+pools.KeepWorkersVariable] = "true"
 		maps.Copy(request.Properties, map[string]string{
-			"spark.cores.max": strconv.Itoa(r.shuffleCores), "spark.default.parallelism": strconv.Itoa(r.shuffleCores),
+			appconf.CoresMaxKey:                                 strconv.Itoa(r.shuffleCores),
+			"spark.default.parallelism":                         strconv.Itoa(r.shuffleCores),
 			"spark.scheduler.minRegisteredResourcesRatio":       "1",
 			"spark.scheduler.maxRegisteredResourcesWaitingTime": fmt.Sprintf("%dms", r.limit.Milliseconds()),
 			"spark.locality.wait":                               "0", "spark.stage.maxConsecutiveAttempts": "1",

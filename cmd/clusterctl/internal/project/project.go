@@ -25,6 +25,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
@@ -134,7 +135,7 @@ func Pack(ctx context.Context, o Options) (*Packed, error) {
 		return nil, err
 	}
 	scriptDir := cmp.Or(p.linkedScriptDir(), p.scriptDir())
-	maps.Copy(properties, map[string]string{driverspec.PythonVersionKey: p.Version, driverspec.ProjectKey: name,
+	maps.Copy(properties, map[string]string{appconf.PythonVersionKey: p.Version, appconf.PythonProjectKey: name,
 		driverspec.ProjectPathKey: strings.Join(path, ":"), driverspec.ProjectScriptDirKey: scriptDir})
 	return &Packed{Archive: archive + "#" + name, Properties: properties, Attributes: attributes}, nil
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/python"
 	"github.com/firesteel/firesteel/test/testutil/testtool"
@@ -30,7 +31,7 @@ func ownRequirements(t *testing.T, dir string) string {
 	if err != nil {
 		return err.Error()
 	}
-	lines := regexp.MustCompile(`(?m)^\S+`).FindAllString(packed.Properties[driverspec.RequirementsKey], -1)
+	lines := regexp.MustCompile(`(?m)^\S+`).FindAllString(packed.Properties[appconf.PythonRequirementsKey], -1)
 	slices.Sort(lines)
 	return strings.Join(slices.DeleteFunc(lines, func(line string) bool {
 		name, _, _ := strings.Cut(line, "==")
@@ -104,7 +105,7 @@ func TestPythonVersionOfAWorkspace(t *testing.T) {
 		pyprojectFile: "[tool.uv.workspace]\nmembers = ['shop']", "shop/" + pyprojectFile: header})
 	packed, err := pack(t, filepath.Join(dir, "shop"))
 	must(t, err)
-	if got := packed.Properties[driverspec.PythonVersionKey]; got != "3.98" {
+	if got := packed.Properties[appconf.PythonVersionKey]; got != "3.98" {
 		t.Errorf("version = %s, want 3.98", got)
 	}
 }
@@ -190,9 +191,9 @@ func TestPackOfACompleteLock(t *testing.T) {
 	packed, err := Pack(t.Context(), f.Options)
 	must(t, err)
 	archive, name, _ := strings.Cut(packed.Archive, "#")
-	for key, want := range map[string]string{driverspec.PythonVersionKey: "3.11", driverspec.ProjectKey: name,
+	for key, want := range map[string]string{appconf.PythonVersionKey: "3.11", appconf.PythonProjectKey: name,
 		driverspec.ProjectPathKey: "jobs:.:" + packagesDir, driverspec.ProjectScriptDirKey: "jobs",
-		driverspec.RequirementsKey: strings.Join(lines, "\n")} {
+		appconf.PythonRequirementsKey: strings.Join(lines, "\n")} {
 		equal(t, key, packed.Properties[key], want)
 	}
 	entries := unpack(t, archive)

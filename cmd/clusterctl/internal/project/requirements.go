@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
@@ -42,7 +43,7 @@ func (p *project) requirements(locked packages) (map[string]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot send the %d locked packages of %s: %w", len(locked), p.root, err)
 	}
-	properties := map[string]string{driverspec.RequirementsKey: text, driverspec.ResolvedKey: "true"}
+	properties := map[string]string{appconf.PythonRequirementsKey: text, appconf.PythonResolvedKey: "true"}
 	sources.Logins = p.logins(properties)
 	if properties[driverspec.RequirementsSecretKey+driverspec.SourcesValue], err = sources.Encode(); err != nil {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
@@ -15,13 +16,13 @@ func (f *fixture) received(tables string) (text string, sources driverspec.Sourc
 	f.t.Helper()
 	properties, err := f.requirements(f.packages(tables))
 	must(f.t, err)
-	equal(f.t, driverspec.ResolvedKey, properties[driverspec.ResolvedKey], "true")
+	equal(f.t, appconf.PythonResolvedKey, properties[appconf.PythonResolvedKey], "true")
 	secrets = driverspec.RequirementsValues(properties)
 	sources, err = driverspec.DecodeSources(secrets[driverspec.SourcesValue])
 	must(f.t, err)
 	equal(f.t, "Python of the sources", sources.Python, f.Version)
 	delete(secrets, driverspec.SourcesValue)
-	return properties[driverspec.RequirementsKey], sources, secrets
+	return properties[appconf.PythonRequirementsKey], sources, secrets
 }
 
 func hashOf(text string) string { return fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(text))) }

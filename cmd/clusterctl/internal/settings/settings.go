@@ -12,6 +12,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/lib/units"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
@@ -88,8 +89,8 @@ func (s *Report) Table(t *output.Table) {
 
 // ofOneMaster are settings that differ between masters because each has its own machine.
 var ofOneMaster = map[string]bool{"SPARK_MASTER_HOST": true, "SPARK_PUBLIC_DNS": true, "SPARK_MASTER_PORT": true,
-	"spark.master.ui.port": true, "spark.master.rest.port": true, "spark.master.rest.host": true,
-	"spark.firesteel.ui.hosts": true}
+	appconf.MasterUIPortKey: true, appconf.MasterRESTPortKey: true, appconf.MasterRESTHostKey: true,
+	appconf.UIHostsKey: true}
 
 // Fetch asks every master for its settings.
 func Fetch(ctx context.Context, cl *client.Client) (*Report, error) {

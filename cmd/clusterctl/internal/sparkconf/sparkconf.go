@@ -22,6 +22,7 @@ import (
 
 	"github.com/firesteel/firesteel/internal/client/userlogin"
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/lib/atomicfile"
 	"github.com/firesteel/firesteel/lib/shell"
 	"github.com/firesteel/firesteel/lib/trusted"
@@ -39,8 +40,6 @@ const (
 	settingsFile = "settings.sh"
 	// markerFile is in every generated directory, including those that the script creates.
 	markerFile = ".firesteel"
-
-	secretKey = "spark.authenticate.secret"
 )
 
 //go:embed spark-env.sh
@@ -123,15 +122,15 @@ func generated(dir string) bool {
 // bashSettings returns the content of settingsFile.
 func bashSettings(s *clusterpb.SparkSettings) []byte {
 	properties := maps.Clone(s.GetProperties())
-	secret := properties[secretKey]
+	secret := properties[appconf.AuthenticateSecretKey]
 	if secret != "" { // Spark requires the property, and prefers the secret in its environment
-		properties[secretKey] = "in-environment"
+		properties[appconf.AuthenticateSecretKey] = "in-environment"
 	}
 	var options []string
 	for _, key := range slices.Sorted(maps.Keys(properties)) {
 		options = append(options, "-D"+key+"="+properties[key])
 	}
-	return fmt.Appendf(nil, "master=%s\nsecret=%s\noptions=%s\n", shell.Quote(properties["spark.master"]),
+	return fmt.Appendf(nil, "master=%s\nsecret=%s\noptions=%s\n", shell.Quote(properties[appconf.MasterKey]),
 		shell.Quote(secret), shell.Quote(strings.Join(options, " ")))
 }
 

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/sparkenv"
 )
@@ -59,7 +60,7 @@ func (u user) write(name, content string) {
 func (u user) env() Variables {
 	u.Helper()
 	v, err := Install(&clusterpb.SparkSettings{ClusterId: "c", User: "ana",
-		Properties: map[string]string{"spark.master": master, secretKey: secret}})
+		Properties: map[string]string{"spark.master": master, appconf.AuthenticateSecretKey: secret}})
 	u.must(err)
 	for name, value := range v {
 		u.Setenv(name, value)
@@ -98,7 +99,7 @@ func TestOwnSettingsApply(t *testing.T) {
 			all.Go(func() {
 				env, p := u.start("job.py")
 				log4j, _ := os.ReadFile(filepath.Join(env[confVariable], "log4j2.properties"))
-				if p["spark.master"] != master || p[secretKey] != secret || p["spark.own"] != "a" ||
+				if p["spark.master"] != master || p[appconf.AuthenticateSecretKey] != secret || p["spark.own"] != "a" ||
 					env["BESIDE"] != "levels" || string(log4j) != "levels" || env["_SPARK_AUTH_SECRET"] != "" {
 					t.Errorf("%s: properties %v, BESIDE=%q, log4j2.properties %q", conf, p, env["BESIDE"], log4j)
 				}
@@ -118,7 +119,7 @@ func TestPropertiesFileKeepsSecretOffTheCommandLine(t *testing.T) {
 	u.env()
 	env, _ := u.start("--properties-file", "job.conf", "job.py")
 	if options := env["SPARK_SUBMIT_OPTS"]; env["MASTER"] != master || env["_SPARK_AUTH_SECRET"] != secret ||
-		!strings.Contains(options, "-Down=1 -D"+secretKey) || strings.Contains(options, secret) {
+		!strings.Contains(options, "-Down=1 -D"+appconf.AuthenticateSecretKey) || strings.Contains(options, secret) {
 		t.Errorf("MASTER=%s SPARK_SUBMIT_OPTS=%s", env["MASTER"], options)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/jvm/jars"
 	"github.com/firesteel/firesteel/lib/redact"
@@ -48,7 +49,7 @@ func (h *Home) startResolver(ctx context.Context, dir string) (*resolver, error)
 	if err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(program, jars.Resolver.Bytes(), 0o600)); err != nil {
 		return nil, err
 	}
-	java, settings := "java", properties["spark.jars.ivySettings"]
+	java, settings := "java", properties[appconf.JarsIvySettingsKey]
 	if home := env["JAVA_HOME"]; home != "" {
 		java = filepath.Join(home, "bin", "java")
 	}
@@ -59,7 +60,7 @@ func (h *Home) startResolver(ctx context.Context, dir string) (*resolver, error)
 	args := []string{"-XX:TieredStopAtLevel=1", "-cp", strings.Join(classPath, string(os.PathListSeparator))}
 	// Sites put their proxy and trust store there. Agents and heap sizes are meant for drivers.
 	for _, option := range driverspec.SplitCommand(env["SPARK_SUBMIT_OPTS"] + " " +
-		properties["spark.driver.defaultJavaOptions"] + " " + properties["spark.driver.extraJavaOptions"]) {
+		properties[appconf.DriverDefaultJavaOptionsKey] + " " + properties[appconf.DriverExtraJavaOptionsKey]) {
 		if strings.HasPrefix(option, "-D") {
 			args = append(args, option)
 		}
@@ -69,7 +70,7 @@ func (h *Home) startResolver(ctx context.Context, dir string) (*resolver, error)
 	}
 	cmd := exec.CommandContext(ctx, java, append(args, jars.Resolver.Class, dir, settings)...)
 	// Repository URLs can contain passwords, which a command line would show.
-	cmd.Env = append(sparkenv.List(env), "RESOLVER_REPOSITORIES="+properties["spark.jars.repositories"])
+	cmd.Env = append(sparkenv.List(env), "RESOLVER_REPOSITORIES="+properties[appconf.JarsRepositoriesKey])
 	requests, errIn := cmd.StdinPipe()
 	output, errOut := cmd.StdoutPipe()
 	cmd.Stderr = cmd.Stdout

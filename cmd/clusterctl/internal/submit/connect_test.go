@@ -5,23 +5,23 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/urfave/cli/v2"
 )
 
 func TestConnectFlagsSetTheProperty(t *testing.T) {
 	for line, want := range map[string]string{
-		"etl.py --connect":                                            "",
-		"--connect etl.py":                                            "default",
-		"--connect-server nightly etl.py":                             "nightly",
-		"--connect --class Main app.jar":                              "error: only a Python script",
-		"--connect --connect-server a/b etl.py":                       "error: invalid server name",
-		"--connect -c " + driverspec.ConnectClientKey + "=own etl.py": "own",
+		"etl.py --connect":                                         "",
+		"--connect etl.py":                                         "default",
+		"--connect-server nightly etl.py":                          "nightly",
+		"--connect --class Main app.jar":                           "error: only a Python script",
+		"--connect --connect-server a/b etl.py":                    "error: invalid server name",
+		"--connect -c " + appconf.ConnectClientKey + "=own etl.py": "own",
 	} {
 		var got string
 		app := cli.App{Flags: Flags(), Writer: io.Discard, Action: func(c *cli.Context) error {
 			r, err := Request(c)
-			got = r.GetProperties()[driverspec.ConnectClientKey]
+			got = r.GetProperties()[appconf.ConnectClientKey]
 			return err
 		}}
 		err := app.Run(strings.Fields("submit " + line))

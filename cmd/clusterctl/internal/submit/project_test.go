@@ -3,7 +3,7 @@ package submit
 import (
 	"testing"
 
-	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )
@@ -17,15 +17,15 @@ func TestProjectAndArchivesOfAScheduleChangeSeparately(t *testing.T) {
 		{flag: "--project=.", changed: updated, want: "data," + updated},
 		{flag: "--project=", want: "data"},
 	} {
-		stored := &clusterpb.SubmitDriverRequest{Properties: map[string]string{archivesKey: "data," + old,
-			driverspec.ProjectKey: "firesteel-project-1", driverspec.RequirementsKey: "one==1"}}
+		stored := &clusterpb.SubmitDriverRequest{Properties: map[string]string{appconf.ArchivesKey: "data," + old,
+			appconf.PythonProjectKey: "firesteel-project-1", appconf.PythonRequirementsKey: "one==1"}}
 		app := &cli.App{Flags: Flags(), HideHelp: true, Action: func(c *cli.Context) error {
 			return Update(c, stored,
-				&clusterpb.SubmitDriverRequest{Properties: map[string]string{archivesKey: test.changed}})
+				&clusterpb.SubmitDriverRequest{Properties: map[string]string{appconf.ArchivesKey: test.changed}})
 		}}
 		err := app.Run([]string{"update", test.flag})
-		if got := stored.GetProperties(); err != nil || got[archivesKey] != test.want ||
-			got[driverspec.RequirementsKey] != test.requirements {
+		if got := stored.GetProperties(); err != nil || got[appconf.ArchivesKey] != test.want ||
+			got[appconf.PythonRequirementsKey] != test.requirements {
 			t.Errorf("%+v: got %v, %v", test, got, err)
 		}
 	}

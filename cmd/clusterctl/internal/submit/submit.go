@@ -10,6 +10,7 @@ import (
 
 	"github.com/firesteel/firesteel/cmd/internal/cliflags"
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/config/secretref"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -18,36 +19,34 @@ import (
 
 // asProperty maps flags of spark-submit to the properties that it sets for them.
 var asProperty = []struct{ flag, property, usage string }{
-	{"name", "spark.app.name", "application `NAME`"},
-	{"driver-memory", "spark.driver.memory", "driver `MEMORY`, such as 2g (default: 1g)"},
-	{"driver-cores", "spark.driver.cores", "`N` cores for the driver (default: 1)"},
-	{"driver-java-options", "spark.driver.extraJavaOptions", "extra JVM `OPTIONS` for the driver"},
-	{"driver-class-path", "spark.driver.extraClassPath", "`PATH` entries to prepend to the driver's class path"},
-	{"driver-library-path", "spark.driver.extraLibraryPath", "`PATH` entries for the driver's native libraries"},
-	{"executor-memory", "spark.executor.memory", "`MEMORY` per executor (default: 1g)"},
-	{"executor-cores", "spark.executor.cores", "`N` cores per executor"},
-	{"total-executor-cores", "spark.cores.max", "`N` cores for all executors in total"},
+	{"name", appconf.AppNameKey, "application `NAME`"},
+	{"driver-memory", appconf.DriverMemoryKey, "driver `MEMORY`, such as 2g (default: 1g)"},
+	{"driver-cores", appconf.DriverCoresKey, "`N` cores for the driver (default: 1)"},
+	{"driver-java-options", appconf.DriverExtraJavaOptionsKey, "extra JVM `OPTIONS` for the driver"},
+	{"driver-class-path", appconf.DriverExtraClassPathKey, "`PATH` entries to prepend to the driver's class path"},
+	{"driver-library-path", appconf.DriverExtraLibraryPathKey, "`PATH` entries for the driver's native libraries"},
+	{"executor-memory", appconf.ExecutorMemoryKey, "`MEMORY` per executor (default: 1g)"},
+	{"executor-cores", appconf.ExecutorCoresKey, "`N` cores per executor"},
+	{"total-executor-cores", appconf.CoresMaxKey, "`N` cores for all executors in total"},
 	{"num-executors", "spark.executor.instances", "start with `N` executors if dynamic allocation is enabled"},
-	{"queue", "spark.firesteel.queue", "`QUEUE` to run in (default: yours, else one that is open to all)"},
-	{"priority", "spark.firesteel.priority", "priority `N` within the queue; higher is served first"},
-	{"job-dir", driverspec.JobDirKey, "run in your lasting directory `NAME`, which has the files of " +
+	{"queue", appconf.QueueKey, "`QUEUE` to run in (default: yours, else one that is open to all)"},
+	{"priority", appconf.PriorityKey, "priority `N` within the queue; higher is served first"},
+	{"job-dir", appconf.JobDirKey, "run in your lasting directory `NAME`, which has the files of " +
 		"earlier jobs; fresh selects a new directory for each run"},
-	{"packages", "spark.jars.packages", "Maven `COORDINATES`, comma-separated"},
+	{"packages", appconf.JarsPackagesKey, "Maven `COORDINATES`, comma-separated"},
 	{"exclude-packages", "spark.jars.excludes", "`GROUP:ARTIFACT` pairs to exclude, comma-separated"},
-	{"repositories", "spark.jars.repositories", "additional Maven `REPOSITORIES`, comma-separated"},
+	{"repositories", appconf.JarsRepositoriesKey, "additional Maven `REPOSITORIES`, comma-separated"},
 }
 
 // asFiles maps flags with files for the driver or its executors to their properties.
 var asFiles = []struct{ flag, property, usage string }{
-	{"jars", "spark.jars", "`JARS` for driver and executors, comma-separated"},
-	{"files", "spark.files", "`FILES` for the executors' working directories, comma-separated"},
-	{"archives", "spark.archives", "`ARCHIVES` to unpack for the driver and executors, comma-separated; " +
+	{"jars", appconf.JarsKey, "`JARS` for driver and executors, comma-separated"},
+	{"files", appconf.FilesKey, "`FILES` for the executors' working directories, comma-separated"},
+	{"archives", appconf.ArchivesKey, "`ARCHIVES` to unpack for the driver and executors, comma-separated; " +
 		"FILE#NAME unpacks into the directory NAME"},
-	{"py-files", pyFilesKey, ".py, .zip, .egg and .whl `FILES`, and directories, for PYTHONPATH, " +
+	{"py-files", appconf.SubmitPyFilesKey, ".py, .zip, .egg and .whl `FILES`, and directories, for PYTHONPATH, " +
 		"comma-separated"},
 }
-
-const superviseKey = "spark.driver.supervise"
 
 // Request returns the request for a command line.
 func Request(c *cli.Context) (*clusterpb.SubmitDriverRequest, error) {
@@ -65,7 +64,7 @@ func RequestFor(c *cli.Context, command []string) (*clusterpb.SubmitDriverReques
 	}
 	r.MainClass, r.SparkVersion = c.String("class"), c.String("spark-version")
 	r.IdempotencyKey = cmp.Or(c.String("idempotency-key"), "clusterctl-"+rand.Text())
-	if server, set := r.GetProperties()[driverspec.ConnectClientKey]; set {
+	if server, set := r.GetProperties()[appconf.ConnectClientKey]; set {
 		if err := driverspec.CheckConnectClient(r.GetAppResource(), server); err != nil {
 			return nil, cliflags.Errorf(c, "--connect: %v", err)
 		}
@@ -104,7 +103,7 @@ func properties(c *cli.Context) (map[string]string, error) {
 		}
 	}
 	if labels := c.StringSlice("label"); len(labels) > 0 {
-		out["spark.firesteel.labels"] = strings.Join(labels, ",")
+		out[appconf.LabelsKey] = strings.Join(labels, ",")
 	}
 	if err := addRequirements(c, out); err != nil {
 		return nil, err
@@ -117,12 +116,12 @@ func properties(c *cli.Context) (map[string]string, error) {
 		out[secretref.PropertyPrefix+b.Variable] = b.Reference()
 	}
 	if c.IsSet("connect-server") {
-		out[driverspec.ConnectClientKey] = c.String("connect-server")
+		out[appconf.ConnectClientKey] = c.String("connect-server")
 	} else if c.Bool("connect") {
-		out[driverspec.ConnectClientKey] = cmp.Or(out[driverspec.ConnectClientKey], "default")
+		out[appconf.ConnectClientKey] = cmp.Or(out[appconf.ConnectClientKey], "default")
 	}
 	if c.Bool("supervise") {
-		out[superviseKey] = "true"
+		out[appconf.DriverSuperviseKey] = "true"
 	}
 	for _, f := range asFiles {
 		if c.IsSet(f.flag) {
@@ -148,7 +147,7 @@ func addRequirements(c *cli.Context, properties map[string]string) error {
 	}
 	getenv := func(name string) string { return cmp.Or(env[name], os.Getenv(name)) }
 	if c.IsSet("requirements") {
-		properties[driverspec.RequirementsKey], err = driverspec.ReadRequirements(c.String("requirements"), getenv)
+		properties[appconf.PythonRequirementsKey], err = driverspec.ReadRequirements(c.String("requirements"), getenv)
 		if err != nil {
 			return cliflags.Errorf(c, "--requirements: %v", err)
 		}

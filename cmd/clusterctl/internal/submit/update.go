@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/cmd/internal/cliflags"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/config/secretref"
-	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/urfave/cli/v2"
 )
@@ -48,13 +48,14 @@ func Update(c *cli.Context, r, changes *clusterpb.SubmitDriverRequest) error {
 			return cliflags.Errorf(c, "invalid --unset %q: it is not set; see clusterctl schedule export", name)
 		}
 	}
-	for flag, key := range map[string]string{"connect": driverspec.ConnectClientKey, "supervise": superviseKey} {
+	for flag, key := range map[string]string{"connect": appconf.ConnectClientKey,
+		"supervise": appconf.DriverSuperviseKey} {
 		if c.IsSet(flag) && !c.Bool(flag) {
 			delete(r.Properties, key)
 		}
 	}
-	if r.GetProperties()[driverspec.ConnectClientKey] != "" && c.Bool("connect") && !c.IsSet("connect-server") {
-		delete(changes.Properties, driverspec.ConnectClientKey) // it keeps its server
+	if r.GetProperties()[appconf.ConnectClientKey] != "" && c.Bool("connect") && !c.IsSet("connect-server") {
+		delete(changes.Properties, appconf.ConnectClientKey) // it keeps its server
 	}
 	dropEmptiedLists(c, changes.GetProperties())
 	if err := updateProject(c, r.GetProperties(), changes.GetProperties()); err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/internal/client/filestore"
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/job/pyzip"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -33,8 +34,6 @@ func (f localFile) name() string {
 	dir, _ := filepath.Abs(f.path) // it has been read
 	return filepath.Base(dir) + ".zip"
 }
-
-const pyFilesKey = "spark.submit.pyFiles"
 
 // Uploads are the local files of a request.
 type Uploads struct {
@@ -73,7 +72,7 @@ func find(r *clusterpb.SubmitDriverRequest, filesOf func(resource string) ([]loc
 		if err != nil {
 			return nil, err
 		}
-		isModule := slices.Contains(u.list(pyFilesKey), resource)
+		isModule := slices.Contains(u.list(appconf.SubmitPyFilesKey), resource)
 		if i := slices.IndexFunc(files, func(f localFile) bool { return f.isDir }); i >= 0 && !isModule {
 			return nil, fmt.Errorf("%s is a directory: use --py-files for Python code, or pack it as an archive for "+
 				"--archives", files[i].path)

@@ -9,13 +9,14 @@ import (
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
 // Warnings returns a message for each property that has no effect, such as one that works only on YARN.
 func Warnings(properties map[string]string) (warnings []string) {
-	if properties["spark.executor.instances"] != "" && properties[driverspec.ConnectClientKey] == "" &&
-		!strings.EqualFold(properties["spark.dynamicAllocation.enabled"], "true") {
+	if properties["spark.executor.instances"] != "" && properties[appconf.ConnectClientKey] == "" &&
+		!strings.EqualFold(properties[appconf.DynamicAllocationEnabledKey], "true") {
 		warnings = append(warnings, "--num-executors (spark.executor.instances) has no effect unless dynamic "+
 			"allocation is enabled; set --total-executor-cores and --executor-cores instead")
 	}
@@ -24,13 +25,13 @@ func Warnings(properties map[string]string) (warnings []string) {
 			continue
 		}
 		warning := key + " has no effect on an application, because it configures the daemons"
-		if key == "spark.firesteel.worker.replaceAfter" {
+		if key == appconf.WorkerReplaceAfterKey {
 			warning += "; use spark.firesteel.replaceAfter instead"
 		}
 		warnings = append(warnings, warning)
 	}
 	options := driverspec.SplitCommand(properties["spark.executor.extraJavaOptions"])
-	for _, file := range config.SplitList(properties["spark.files"]) {
+	for _, file := range config.SplitList(properties[appconf.FilesKey]) {
 		file, alias, _ := strings.Cut(file, "#")
 		name := cmp.Or(alias, path.Base(file))
 		for _, option := range options {

@@ -10,6 +10,7 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/objects"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/internal/client"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/lib/units"
@@ -83,7 +84,7 @@ func App(ctx context.Context, cl *client.Client, id string, o Options) (a *view.
 		}
 	})
 	if status.Code(err) == codes.NotFound {
-		err = notRetained("application", id, "spark.deploy.retainedApplications")
+		err = notRetained("application", id, appconf.DeployRetainedApplicationsKey)
 	}
 	return a, err
 }
@@ -112,7 +113,7 @@ func Driver(ctx context.Context, cl *client.Client, id string, known bool, o Opt
 		})
 	})
 	if status.Code(err) == codes.NotFound && known {
-		err = notRetained("driver", id, "spark.deploy.retainedDrivers")
+		err = notRetained("driver", id, appconf.DeployRetainedDriversKey)
 	}
 	return d, err
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/firesteel/firesteel/internal/backup"
 	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/join"
 	"github.com/firesteel/firesteel/lib/atomicfile"
 	"github.com/firesteel/firesteel/lib/delay"
@@ -72,7 +73,7 @@ func (h *host) masterSteps() []step {
 func (h *host) configureMaster() error {
 	if h.loopbackName != "" {
 		const comment = "The web UI's certificate has this name too."
-		if err := h.addDefault(comment, "spark.firesteel.ui.hosts", h.loopbackName); err != nil {
+		if err := h.addDefault(comment, appconf.UIHostsKey, h.loopbackName); err != nil {
 			return err
 		}
 	}
