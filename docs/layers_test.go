@@ -3,44 +3,30 @@ package docs_test
 import (
 	"go/parser"
 	"go/token"
+	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// layers maps each entry of the table in DESIGN.md, "Layers", to its level.
-type layers map[string]int
-
-// entryOf returns the longest entry that is a package or one of its parents, or "".
-func (l layers) entryOf(pkg string) string {
-	for ; pkg != "."; pkg = path.Dir(pkg) {
-		if _, ok := l[pkg]; ok {
-			return pkg
-		}
-	}
-	return ""
+// layers lists the top-level directories from the highest layer to the lowest, as DESIGN.md does.
+var layers = [][]string{
+	{"test", "docs", "packaging"},
+	{"cmd"},
+	{"master", "worker"},
+	{"task", "python"},
+	{"internal"},
+	{"scheduler"},
+	{"rpc", "raftnode", "membership", "spark"},
+	{"fsm"},
+	{"lib"},
 }
 
-func readLayers(t *testing.T) layers {
-	_, table, _ := strings.Cut(read(t, "DESIGN.md"), "| Layer |")
-	table, _, _ = strings.Cut(table, "\n\n")
-	l, level := layers{}, 0
-	for _, row := range slices.Backward(strings.Split(table, "\n")) {
-		for step := range strings.SplitSeq(row, " < ") {
-			level++
-			for _, entry := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(step, -1) {
-				l[entry[1]] = level
-			}
-		}
-	}
-	return l
-}
+// importEdge is the import of one of Firesteel's packages by another, outside of tests.
+type importEdge struct{ from, to string }
 
-func TestImportsPointToLowerLayers(t *testing.T) {
-	t.Parallel()
-	l, checked := readLayers(t), 0
+func readImports(t *testing.T) (edges []importEdge) {
 	for _, file := range textFiles(t) {
 		if path.Ext(file) != ".go" || strings.HasSuffix(file, "_test.go") {
 			continue
@@ -49,23 +35,76 @@ func TestImportsPointToLowerLayers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		from := l.entryOf(path.Dir(file))
-		if from == "" {
-			t.Errorf("%s is in no layer of DESIGN.md", file)
-			continue
-		}
 		for _, spec := range parsed.Imports {
 			imported, ours := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), "github.com/firesteel/firesteel/")
-			if !ours {
-				continue
-			}
-			checked++
-			if to := l.entryOf(imported); to != from && l[to] >= l[from] {
-				t.Errorf("%s (layer %d) imports %s (layer %d)", file, l[from], imported, l[to])
+			if ours {
+				edges = append(edges, importEdge{from: path.Dir(file), to: imported})
 			}
 		}
 	}
-	if checked < 1000 {
-		t.Errorf("only %d imports were checked", checked)
+	if len(edges) < 1000 {
+		t.Fatalf("only %d imports were found", len(edges))
+	}
+	return edges
+}
+
+func topOf(pkg string) string {
+	top, _, _ := strings.Cut(pkg, "/")
+	return top
+}
+
+func TestImportsPointDown(t *testing.T) {
+	t.Parallel()
+	depthOf := func(pkg string) int {
+		depth := slices.IndexFunc(layers, func(layer []string) bool { return slices.Contains(layer, topOf(pkg)) })
+		if depth < 0 {
+			t.Fatalf("%s is in no layer", pkg)
+		}
+		return depth
+	}
+	for _, e := range readImports(t) {
+		if topOf(e.from) != topOf(e.to) && depthOf(e.to) <= depthOf(e.from) {
+			t.Errorf("%s imports %s, which is not in a lower layer", e.from, e.to)
+		}
+	}
+}
+
+// siblings returns the directories at which the paths of an import part. ok is false if one contains the other.
+func (e importEdge) siblings() (from, to string, ok bool) {
+	a := strings.Split(e.from, "/")
+	b := strings.Split(e.to, "/")
+	for i := range min(len(a), len(b)) {
+		if a[i] != b[i] {
+			return path.Join(a[:i+1]...), path.Join(b[:i+1]...), true
+		}
+	}
+	return "", "", false
+}
+
+func TestSiblingDirectoriesFormNoCycle(t *testing.T) {
+	t.Parallel()
+	imports := map[string][]string{}
+	for _, e := range readImports(t) {
+		if from, to, ok := e.siblings(); ok && !slices.Contains(imports[from], to) {
+			imports[from] = append(imports[from], to)
+		}
+	}
+	done := map[string]bool{}
+	var visit func(trail []string, dir string)
+	visit = func(trail []string, dir string) {
+		if start := slices.Index(trail, dir); start >= 0 {
+			t.Errorf("cycle of directories: %s, %s", strings.Join(trail[start:], ", "), dir)
+			return
+		}
+		if done[dir] {
+			return
+		}
+		for _, next := range imports[dir] {
+			visit(append(slices.Clip(trail), dir), next)
+		}
+		done[dir] = true
+	}
+	for _, dir := range slices.Sorted(maps.Keys(imports)) {
+		visit(nil, dir)
 	}
 }
