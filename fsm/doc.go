@@ -31,9 +31,8 @@
 // # Held and fenced drivers
 //
 // An application or driver is held if its owner or an operator has paused it; see [Hold]. A driver
-// is fenced while its last run may still be alive on a DEAD worker (DESIGN.md, "Fencing"). Despite
-// their names, Driver.FenceMS, Driver.FencedUntil, [State.FencedDrivers] and driver_hold.go concern
-// fenced drivers.
+// is fenced while its last run may still be alive on a DEAD worker (DESIGN.md, "Fencing"). See
+// Driver.FenceMS and [State.FencedDrivers].
 //
 // # Restores and outages
 //

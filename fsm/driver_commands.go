@@ -142,8 +142,8 @@ type DriverKillResult struct {
 	WasWaiting bool `cbor:"1,keyasint,omitempty"`
 }
 
-// apply follows Master.receiveAndReply(RequestKillDriver). A driver that is held (Driver.FenceMS)
-// ends with its hold.
+// apply follows Master.receiveAndReply(RequestKillDriver). A driver that is fenced (Driver.FenceMS)
+// ends with its fence.
 func (c *KillDriver) apply(t *txn) (any, *Refusal) {
 	d, ok := t.driver(c.ID)
 	if !ok {

@@ -185,7 +185,7 @@ func (c *DriverLost) apply(t *txn) (any, *Refusal) {
 	return nil, nil
 }
 
-// endRun ends the run of a running or held driver whose process is known to have ended through no
+// endRun ends the run of a running or fenced driver whose process is known to have ended through no
 // fault of the driver.
 func (t *txn) endRun(d *Driver, reason string, at int64, retained int) {
 	if d.FenceMS > 0 {
@@ -195,11 +195,11 @@ func (t *txn) endRun(d *Driver, reason string, at int64, retained int) {
 	}
 }
 
-// ReleaseDriver ends a hold of a driver: the leader has waited for Driver.FenceMS.
+// ReleaseDriver ends a fence of a driver: the leader has waited for Driver.FenceMS.
 type ReleaseDriver struct {
 	ID    string `cbor:"1,keyasint"` // of the run
 	At    int64  `cbor:"2,keyasint"`
-	Fence int    `cbor:"3,keyasint"` // number of the hold, see Driver.Holds
+	Fence int    `cbor:"3,keyasint"` // number of the fence, see Driver.Fences
 }
 
 func (c *ReleaseDriver) apply(t *txn) (any, *Refusal) {
@@ -212,7 +212,7 @@ func (c *ReleaseDriver) apply(t *txn) (any, *Refusal) {
 	return nil, nil
 }
 
-// endHold lets a held driver be placed again: its last run has ended. A driver that was held only for
+// endHold lets a fenced driver be placed again: its last run has ended. A driver that was fenced only for
 // its lease ends.
 func (t *txn) endHold(d *Driver, reason string, at int64) {
 	if t.endsWithHold(d) && (d.KillRequested || !d.Supervise) {
@@ -224,7 +224,7 @@ func (t *txn) endHold(d *Driver, reason string, at int64) {
 	t.queueDriver(d, reason, at)
 }
 
-// releaseFromPrevious ends the holds for earlier incarnations of a worker, whose processes have
+// releaseFromPrevious ends the fences for earlier incarnations of a worker, whose processes have
 // ended.
 func (t *txn) releaseFromPrevious(w *Worker, at int64) {
 	for _, d := range t.heldFor(w.ID) {
@@ -234,14 +234,14 @@ func (t *txn) releaseFromPrevious(w *Worker, at int64) {
 	}
 }
 
-// FencesDrivers reports whether drivers are held because an incarnation of the worker may still run
+// FencesDrivers reports whether drivers are fenced because an incarnation of the worker may still run
 // them.
 func (s *State) FencesDrivers(workerID string) bool {
 	_, _, held := s.fencedDrivers.sorted().ascending(workerExecPrefix(workerID)).Next()
 	return held
 }
 
-// reportDrivers takes the runs that a worker lists. A driver that is held for this incarnation is
+// reportDrivers takes the runs that a worker lists. A driver that is fenced for this incarnation is
 // RUNNING again if the worker still runs it and has room for it, and released if it does not run it.
 //
 // A worker lists a run until its end is committed, so the launch of an unlisted run never arrived. If its release would
@@ -265,7 +265,7 @@ func (t *txn) reportDrivers(w *Worker, listed []string, at int64) {
 	}
 }
 
-// takeBack makes a held driver RUNNING on its old worker if that has room for it.
+// takeBack makes a fenced driver RUNNING on its old worker if that has room for it.
 func (t *txn) takeBack(d *Driver) {
 	w, ok := t.worker(d.WorkerID)
 	if !ok || d.FenceMS == 0 || d.FencedIncarnation != w.Incarnation ||

@@ -19,7 +19,7 @@ type Worker struct {
 	MemoryMB    int                 `cbor:"5,keyasint"`
 	WebUIURL    string              `cbor:"6,keyasint"`
 	Kind        WorkerKind          `cbor:"7,keyasint"`
-	Releases    []string            `cbor:"8,keyasint,omitempty"` // Spark builds it can run; sorted
+	Releases    []string            `cbor:"8,keyasint,omitempty"` // Spark releases it can run; sorted
 	Resources   map[string][]string `cbor:"9,keyasint,omitempty"` // custom resources: name -> addresses
 	Incarnation string              `cbor:"10,keyasint"`          // changes whenever the worker's process starts
 	Ref         []byte              `cbor:"11,keyasint,omitempty"`
@@ -94,7 +94,7 @@ func (w *Worker) ResourcesFree(name string) int {
 	return len(w.Resources[name]) - len(w.ResourcesUsed[name])
 }
 
-// Runs reports whether the worker can run applications of a build.
+// Runs reports whether the worker can run applications of a release.
 func (w *Worker) Runs(build string) bool {
 	for _, b := range w.Releases {
 		if b == build {
@@ -306,19 +306,19 @@ type Driver struct {
 	RunID string `cbor:"20,keyasint,omitempty"`
 	// Runs are the ids of the runs after the first, oldest first; at most maxRuns.
 	Runs []string `cbor:"21,keyasint,omitempty"`
-	// FenceMS is set while the driver is held: its worker was declared DEAD, but its last run may
+	// FenceMS is set while the driver is fenced: its worker was declared DEAD, but its last run may
 	// still be alive. It is placed again when the leader has waited for this many milliseconds
 	// (ReleaseDriver), or when the worker reports that the run has ended.
 	FenceMS int64 `cbor:"22,keyasint,omitempty" json:"HoldMS"`
-	// FencedUntil is when the leader will end the present hold, for display; 0 if that is not known.
+	// FencedUntil is when the leader will end the present fence, for display; 0 if that is not known.
 	FencedUntil int64 `cbor:"391,keyasint,omitempty" json:"HeldUntil"`
 	// WorkerAddr is host:port of the worker of the present or last run.
 	WorkerAddr string `cbor:"23,keyasint,omitempty"`
-	// Fences is the number of holds so far. If a worker is lost repeatedly, the same run is held
+	// Fences is the number of fences so far. If a worker is lost repeatedly, the same run is fenced
 	// again for the whole time.
 	Fences int `cbor:"24,keyasint,omitempty" json:"Holds"`
-	// FencedIncarnation is the incarnation of the worker that may still run a held driver. Reports of
-	// other incarnations do not end the hold.
+	// FencedIncarnation is the incarnation of the worker that may still run a fenced driver. Reports of
+	// other incarnations do not end the fence.
 	FencedIncarnation string `cbor:"25,keyasint,omitempty" json:"HeldIncarnation"`
 	// EvictRequested is set while the present run is being ended because its worker is evicted. A
 	// supervised driver is started again elsewhere.

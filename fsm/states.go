@@ -84,7 +84,7 @@ func (s DriverState) Ends() bool {
 type WorkerKind uint8
 
 const (
-	// WorkerFiresteel is a clusterd worker. It has a gRPC session with the leader and runs every build
+	// WorkerFiresteel is a clusterd worker. It has a gRPC session with the leader and runs every release
 	// that it has a Spark home for.
 	WorkerFiresteel WorkerKind = iota + 1
 	// WorkerJVM is Spark's own Worker. It speaks Spark's RPC and runs executors of its own build

@@ -44,7 +44,7 @@ func count(tx *edit[int], key []byte, by int) {
 	}
 }
 
-// Releases returns the builds that ALIVE workers run, each once, in alphabetical order.
+// Releases returns the releases that ALIVE workers run, each once, in alphabetical order.
 func (s *State) Releases() iter.Seq[string] {
 	return func(yield func(string) bool) {
 		it := s.releaseCounts.sorted().ascending(nil)
@@ -56,7 +56,7 @@ func (s *State) Releases() iter.Seq[string] {
 	}
 }
 
-// AnyWorkerRuns reports whether an ALIVE worker runs a build.
+// AnyWorkerRuns reports whether an ALIVE worker runs a release.
 func (s *State) AnyWorkerRuns(build string) bool {
 	_, ok := s.releaseCounts.Get([]byte(build))
 	return ok

@@ -9,7 +9,7 @@ const (
 	WorkloadSpark Workload = iota
 	// WorkloadTasks is an application of package task. It has a Session, and no Spark driver.
 	WorkloadTasks
-	// WorkloadDetachedJob is the driver of a detached job, whose application is native. Driver.Job is set.
+	// WorkloadDetachedJob is the driver of a detached job, whose application runs tasks. Driver.Job is set.
 	WorkloadDetachedJob
 	// WorkloadServer is the Spark driver of an on-demand server. Driver.Server is set.
 	WorkloadServer

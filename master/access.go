@@ -18,7 +18,7 @@ import (
 	"github.com/firesteel/firesteel/rpc/access"
 )
 
-// openReaper makes what decides who may use this master's ports.
+// openGuard makes what decides who may use this master's ports.
 func (m *Master) openGuard() component {
 	deps := access.Deps{Log: m.log, Refused: m.metrics.Refused}
 	if m.cfg.Credentials != nil {

@@ -39,7 +39,7 @@ type view struct {
 	failures int // searches that found nothing
 
 	releases []string
-	// maxFreeMemory is the largest free memory of the workers with a build and a number of free
+	// maxFreeMemory is the largest free memory of the workers with a release and a number of free
 	// cores. Needs for more fail without a search.
 	maxFreeMemory map[coresOfRelease]int
 	// lastFailed is the entry of maxFreeMemory that was used last. Successive applications often
@@ -227,7 +227,7 @@ func (v *view) sort() {
 	}
 }
 
-// releaseBit returns the bit of a build, or 0 if there are more than 64 builds.
+// releaseBit returns the bit of a release, or 0 if there are more than 64 builds.
 func (v *view) releaseBit(build string) uint64 {
 	for i, b := range v.releases {
 		if b == build {
@@ -288,7 +288,7 @@ type search struct {
 	v         *view
 	n         *fsm.Shape
 	bit       uint64
-	maxMemory int // the most free memory on a worker with the build and the cores
+	maxMemory int // the most free memory on a worker with the release and the cores
 }
 
 func (v *view) search(n *fsm.Shape) search {

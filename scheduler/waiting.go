@@ -249,7 +249,7 @@ func (e *explainer) capacityWait(r *request) (w Wait, fits bool) {
 	} else if offered.free {
 		w.Cause, w.Reason = NoRoomForExecutor, e.describeRefusal(r)
 	}
-	// it waits for a worker that can run its task
+	// A detached job waits for a worker that can run its task.
 	if r.driver != nil && r.driver.Workload() == fsm.WorkloadDetachedJob {
 		if task := e.offerFor(&e.admissionOf(r).needs.shapes[0]); task.Cause.NeedsOtherWorkers() {
 			w = task.Wait

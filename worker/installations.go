@@ -8,7 +8,7 @@ import (
 	"github.com/firesteel/firesteel/worker/process/supervisor"
 )
 
-// taskReleases are the build labels that need no Spark home.
+// taskReleases are the release labels that need no Spark home.
 var taskReleases = []string{releases.Tasks, releases.TasksOn(programs.Platform)}
 
 // openHomes reads the Spark homes. A missing home or JDK fails a start or a reload. An agent that replaces a failed

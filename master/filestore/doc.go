@@ -3,7 +3,7 @@
 //
 // Files are too large for Raft. They are cut into chunks that never change, and a chunk is stored when
 // a majority of the masters has it on disk. The state has only the numbers of chunks that count
-// (fsm.Job), so all readers see the same journal, and a driver that was replaced cannot add to it. Each
+// (fsm.DetachedJob), so all readers see the same journal, and a driver that was replaced cannot add to it. Each
 // master fetches the chunks that it lacks, and removes a job a week after its end.
 //
 // The same chunks hold files without a job: uploads of cluster-mode drivers, and event logs. Such a file exists

@@ -1,4 +1,5 @@
-// Package pools starts and stops the workers of pools during one leader term.
+// Package pools starts and stops the workers of pools during one leader term. Every master also serves
+// clusterpb.Pools.
 //
 // scheduler.PlanPools decides, and the Controller commits the decisions. It then makes the providers agree
 // with the state: an instance is recorded before its provider starts it, and stays recorded until the provider

@@ -1,4 +1,4 @@
-// Package schedules is the leader's part of schedules: it starts their runs, and delivers their
+// Package schedules serves clusterpb.Schedules. On the leader, it starts their runs and delivers their
 // notices.
 //
 // It keeps nothing that a failover could lose. Each decision is one command for one version of a

@@ -19,7 +19,7 @@ func TestSiteDefaultsOfDrivers(t *testing.T) {
 		{false, "spark.c", "1", false}, {true, "spark.c", "1", true}, {true, submitTime, "1", false},
 		{true, config.KeySparkDefaults, "false", false}, {false, config.KeySparkDefaults, "true", true},
 	} {
-		s := New(Deps{Replica: &fsmtest.Replica{OnState: fsmtest.New(t).State},
+		s := New(Deps{Replica: fsmtest.New(t),
 			Settings: config.Master{Site: config.SiteDefaults{
 				ForDrivers: c.enabled,
 				Properties: map[string]string{"spark.a": "site", "spark.b": "site"}}}})
@@ -34,7 +34,7 @@ func TestSiteDefaultsOfDrivers(t *testing.T) {
 		}
 	}
 	r := &driverspec.Request{Properties: map[string]string{config.KeySparkDefaults: "yes"}}
-	if _, err := New(Deps{}).Prepare(t.Context(), r, nil); err == nil {
+	if _, err := New(Deps{Replica: fsmtest.New(t)}).Prepare(t.Context(), r, nil); err == nil {
 		t.Error("a value other than true or false was accepted")
 	}
 }

@@ -16,7 +16,7 @@ import (
 // A leader that was frozen or cut off may read, when it continues, heartbeats that were sent long
 // after another master took over. So a quorum has to confirm this leader between the receipt of a
 // heartbeat and its acknowledgement. The next leader counts from that moment how long a driver may
-// still run (lease.Hold).
+// still run (lease.Fence).
 type heartbeatAcks struct {
 	box     *mailbox.Box[pendingAck]
 	confirm func(ctx context.Context) error // asks a quorum whether this master leads in this term

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/lib/goroutines"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
@@ -33,7 +34,8 @@ func (s *fakeStream) Send(m *clusterpb.MasterMessage) error { return s.send(m) }
 // A message that causes a panic ends its worker's session, and the master goes on.
 func TestReportThatPanics(t *testing.T) {
 	goroutines.ExpectPanics(t)
-	m := New(t.Context(), Deps{Log: slog.New(slog.DiscardHandler)}) // without the Monitor that is told of each message
+	deps := Deps{Log: slog.New(slog.DiscardHandler), Replica: fsmtest.New(t)} // without the Monitor for each message
+	m := New(t.Context(), deps)
 	conn := newGoWorkerConn(t.Context(), 1, m.deps.Log, &fakeStream{})
 	defer conn.Close()
 	if err := m.receive(&fakeStream{in: []*clusterpb.WorkerMessage{{}}}, &clusterpb.Hello{Id: "w"},

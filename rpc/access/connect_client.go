@@ -17,7 +17,7 @@ var ErrRunEnded = errors.New("the token does not belong to a running driver")
 // accepts it. It is "" for other drivers, and until the state has its key.
 func (k Secrets) OfConnectClient(s *fsm.State, d *fsm.Driver) string {
 	secret := k.derive(s.TicketKey(), d.Submitted, fmt.Sprintf("connect client %d %s", d.Seq, d.RunID))
-	if d.Workload() != fsm.WorkloadConnectJob || secret == nil {
+	if d.Client == nil || secret == nil {
 		return ""
 	}
 	return fmt.Sprintf("%s%x-%s", token.RunPrefix, secret, d.RunID)

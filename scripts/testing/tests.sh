@@ -73,7 +73,7 @@ phase_compile-unit() { # compile the unit tests ahead of their phase
 # changed_packages lists the packages with tests whose Go files have changed.
 changed_packages() {
   local dir
-  testplan files "$change_base" | sed -n '/^chaos\//d; /\/testdata\//d; s,/[^/]*\.go$,,p' |
+  testplan files "$change_base" | sed -n '/^test\/testutil\//!{/^test\//d}; /\/testdata\//d; s,/[^/]*\.go$,,p' |
     { without sequential interfaces commands || true; } | sort -u |
     while read -r dir; do
       if compgen -G "$dir/*_test.go" >/dev/null; then echo "./$dir"; fi

@@ -18,7 +18,7 @@ def main() -> None:
     statements = [f"CREATE VIEW {user} AS SELECT 1", f"DESCRIBE {user}", "SHOW TABLES", f"DROP VIEW {user}"]
     spark.sql(f"DROP VIEW IF EXISTS {user}").collect()
     time.sleep(max(0, start - time.time()))
-    seconds = []
+    seconds: list[float] = []
     for statement in itertools.cycle(statements):
         time.sleep(pauses.uniform(0, 2 * pause))
         if time.time() > end and len(seconds) >= len(statements):

@@ -85,7 +85,7 @@ func versions(t *testing.T, commit string) (old, current version) {
 		name:       released.Short(commit),
 		clusterd:   released.Program(t, commit, "./cmd/clusterd"),
 		clusterctl: released.Program(t, commit, "./cmd/clusterctl"),
-		secure:     has("security/token"), jobs: has("task"), site: has("fsm/site_settings.go"),
+		secure:     has("security/token") || has("rpc/token"), jobs: has("task"), site: has("fsm/site_settings.go"),
 		format: max(1, slices.Index(released.Commits(), commit)+1),
 	}
 	current, err := buildCurrent()

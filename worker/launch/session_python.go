@@ -34,8 +34,8 @@ import (
 // sessionPythonVariable has the directory with sessionPythonScript and the requests.
 const sessionPythonVariable = "FIRESTEEL_SESSION_PYTHON"
 
-// maxSessionReleases bounds the requests of one process on which the worker works at the same time.
-const maxSessionReleases = 8
+// maxSessionBuilds bounds the requests of one process on which the worker works at the same time.
+const maxSessionBuilds = 8
 
 //go:embed session_python.sh
 var sessionPythonScript []byte
@@ -70,7 +70,7 @@ func (p *preparation) serveSessionPython(submitted map[string]string, use string
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
 		var builds errgroup.Group
-		builds.SetLimit(maxSessionReleases)
+		builds.SetLimit(maxSessionBuilds)
 		begun := map[string]bool{}
 		for listening := true; listening; {
 			pending := map[string]bool{}

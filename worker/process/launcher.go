@@ -23,7 +23,7 @@ var errLauncherClosed = errors.New("the launcher is closed")
 // child started from an ordinary goroutine could be killed when the Go runtime ends its thread.
 type Launcher struct {
 	reaper   *reaper.Reaper // nil for none
-	tagging  *tagging       // used if there is no guard; nil for none
+	tagging  *tagging       // used if there is no reaper; nil for none
 	requests chan launchRequest
 	quit     chan struct{}
 	done     chan struct{}
@@ -59,7 +59,7 @@ func (r launchRequest) start() error {
 }
 
 // NewLauncher starts the thread. The reaper watches all processes that are started with Start, and
-// is not closed here. With a nil guard, descendants that have left the session of a process survive
+// is not closed here. With a nil reaper, descendants that have left the session of a process survive
 // it.
 func NewLauncher(g *reaper.Reaper) *Launcher {
 	l := &Launcher{reaper: g, requests: make(chan launchRequest), quit: make(chan struct{}), done: make(chan struct{})}

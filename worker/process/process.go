@@ -42,7 +42,7 @@ type Process struct {
 func Start(l *Launcher, cmd *exec.Cmd) (*Process, error) { return start(l, cmd, false) }
 
 // StartSupervised starts a process that has to end when the worker's lease expires, even if the
-// worker is frozen then, see [reaper.Guard.Renew].
+// worker is frozen then, see [reaper.Reaper.Renew].
 func StartSupervised(l *Launcher, cmd *exec.Cmd) (*Process, error) { return start(l, cmd, true) }
 
 // StartExtended is StartSupervised for a process that may outlive the lease for a time.

@@ -50,7 +50,7 @@ public final class ConnectServer {
   /** How long a master may take to stop a server that it has found unused. */
   private static final long REPLACEMENT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  // See package servicejar.
+  // See package serverjar.
   private static final String HOLD = "spark.firesteel.service.hold";
   private static final String IN_USE = "spark.firesteel.service.inUse";
   static final String SEPARATES_SESSIONS = "spark.firesteel.service.separatesSessions";
@@ -158,7 +158,7 @@ public final class ConnectServer {
     }
   }
 
-  /** Tells the worker whether the server is idle; see servicejar.ActivityFile. */
+  /** Tells the worker whether the server is idle; see serverjar.ActivityFile. */
   private static void report(boolean idle) {
     try {
       Files.write(besidePortFile(".firesteel-service-activity"),

@@ -14,7 +14,7 @@ import org.apache.spark.scheduler.SparkListenerEvent;
 import org.apache.spark.sql.streaming.StreamingQueryListener.QueryStartedEvent;
 import org.apache.spark.sql.streaming.StreamingQueryListener.QueryTerminatedEvent;
 
-/** Tells the worker of the failed streaming queries of all sessions; see servicejar.FailedStreamsFile. */
+/** Tells the worker of the failed streaming queries of all sessions; see serverjar.FailedStreamsFile. */
 final class FailedStreams extends SparkListener {
   private static final int RETAINED = 20;
 

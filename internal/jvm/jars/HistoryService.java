@@ -120,7 +120,7 @@ public final class HistoryService {
     System.exit(0);
   }
 
-  /** Tells the worker whether the server is idle; see servicejar.ActivityFile. */
+  /** Tells the worker whether the server is idle; see serverjar.ActivityFile. */
   private static void report(boolean idle) {
     try {
       Files.write(Paths.get(System.getenv("FIRESTEEL_SERVICE_PORT_FILE")).resolveSibling(".firesteel-service-activity"),

@@ -16,7 +16,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * Makes a job's directory the base of relative paths on the job's own server, as it is for the job's script.
  *
  * <p>ServerStorage has given the warehouse and Derby absolute paths by then, so they stay in the server's directory.
- * See job_base.go in package services.
+ * See job_base.go in package servers.
  */
 final class JobBase {
   // See package storage.

@@ -21,7 +21,7 @@ import scala.Tuple2;
 import scala.collection.Iterator;
 
 /**
- * Tells the worker what the loss of this executor would cost; see servicejar.LossFile. It is a
+ * Tells the worker what the loss of this executor would cost; see serverjar.LossFile. It is a
  * metrics source without metrics, so that it loads whatever the driver's settings are.
  */
 public final class LossReporter implements Source {

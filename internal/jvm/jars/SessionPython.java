@@ -35,7 +35,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * executor for the same versions. See session_python.go in package launch.
  */
 final class SessionPython {
-  // See the packages driverspec and servicejar.
+  // See the packages driverspec and serverjar.
   private static final String PREFIX = "spark.firesteel.python.";
   private static final String REQUIREMENTS = PREFIX + "requirements";
   private static final String PROJECT = PREFIX + "project";

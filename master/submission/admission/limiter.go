@@ -19,7 +19,7 @@ type Limiter struct {
 	replica  fsm.Replica
 }
 
-// NewLimiter returns a Limiter. readBarrier returns when state has all that was committed before the call.
+// NewLimiter returns a Limiter that checks submissions against a replica's state.
 func NewLimiter(settings *config.Master, replica fsm.Replica) *Limiter {
 	s := settings.Submissions
 	return &Limiter{settings: s, replica: replica,

@@ -50,6 +50,9 @@ func schemaName(t reflect.Type, hint string) string {
 	}
 	name := huma.DefaultSchemaNamer(t, hint)
 	if pkg := path.Base(t.PkgPath()); t.Name() != "" && t.PkgPath() != "" && pkg != "view" && pkg != "httpapi" {
+		if pkg == "utilization" { // its documents are served at /v1/usage
+			pkg = "usage"
+		}
 		name = strings.ToUpper(pkg[:1]) + pkg[1:] + name
 	}
 	return name

@@ -25,6 +25,7 @@ func (d *Deployment) install(h *Host) {
 		case filepath.Dir(file.Dst) == "/usr/bin":
 			name := filepath.Base(file.Dst)
 			d.must(os.Symlink(d.program(name), h.Outside(binDir+"/"+name)))
+		case strings.HasPrefix(file.Dst, "/usr/share/doc/firesteel/monitoring/"): // no host reads these
 		case strings.HasPrefix(file.Src, "packaging/"):
 			h.Write(file.Dst, h.relocate(d.readSource(file.Src)), file.FileInfo.Mode)
 		}

@@ -127,7 +127,7 @@ func TestNamesSelectSteps(t *testing.T) {
 			{"recipes-tour-2", "recipes-tour-2;recipes-tour-2;--long;FIRESTEEL_FULL=yes;phase_tour;recipes-tour-2"},
 			{"tour vet", "tour;tour;--long;;phase_tour;tour\nvet;vet;;;phase_vet;vet"},
 			{"TestOther", "TestOther;TestOther;--long;;" + e2e + " -timeout=60m TestOther;TestOther"},
-			{"TestUnit", "TestUnit;TestUnit;;;listed_tests ./internal/config -tags= -timeout=60m TestUnit;TestUnit"},
+			{"TestUnit", "TestUnit;TestUnit;;;listed_tests ./config -tags= -timeout=60m TestUnit;TestUnit"},
 			{"corpus FIRESTEEL_PART=2/2 corpus", "corpus;corpus-e2e;;;" + corpus + ";corpus-e2e\n" +
 				"corpus;corpus-e2e-2;;FIRESTEEL_PART=2/2;" + corpus + ";FIRESTEEL_PART=2/2 corpus-e2e"},
 			{spark3 + " TestNightly", "TestNightly;TestNightly;--archives 3.4.4 3.5.9;" +

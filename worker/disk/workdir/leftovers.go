@@ -16,7 +16,7 @@ type Leftover struct {
 	Incarnation    string
 	WorkerID       string // its worker id
 	PID            int
-	ProcessRecords string // for guard.Sweep
+	ProcessRecords string // for reaper.Sweep
 	// SameMachine is set if its processes would be running here: same boot and same pid namespace.
 	SameMachine bool
 	// Scratch lists the directories elsewhere that it has made.

@@ -124,7 +124,7 @@ func (r *Records) incarnationDir(incarnation string) string { return r.path("wor
 // Incarnation returns the unique id of this process.
 func (r *Records) Incarnation() string { return r.incarnation }
 
-// ProcessRecords returns the directory for guard.Config.Records.
+// ProcessRecords returns the directory for reaper.Config.Records.
 func (r *Records) ProcessRecords() string {
 	return filepath.Join(r.incarnationDir(r.incarnation), "processes")
 }

@@ -4,7 +4,7 @@
 // Every child process carries a [Tag] in its environment, which all of its descendants inherit,
 // whatever session or process group they move to. [Descendants] finds and kills them by that tag.
 //
-// A [Guard] runs a second process, the reaper: the worker's own binary, started again. It holds the
+// A [Reaper] runs a second process, the reaper: the worker's own binary, started again. It holds the
 // read end of a pipe. When the pipe breaks, the worker is dead and the reaper kills everything that
 // the worker started, and then tells the leader so on the worker's port.
 // It also keeps the worker's lease: supervised drivers are killed when the

@@ -19,7 +19,7 @@ import (
 	"github.com/firesteel/firesteel/lib/procstat"
 )
 
-// Config of a Guard.
+// Config of a Reaper.
 type Config struct {
 	// Incarnation identifies this run of the worker: letters, digits and dashes; "" for a random
 	// one.
@@ -29,8 +29,8 @@ type Config struct {
 	Logger  *slog.Logger
 }
 
-// Reaper is the worker's side. It starts the reaper with the first child, and again if it ends. Its
-// methods may be called from any goroutine.
+// Reaper is the worker's handle of the reaper process, which it starts with the first child, and again if it exits.
+// Its methods may be called from any goroutine.
 type Reaper struct {
 	cfg   Config
 	log   *slog.Logger
@@ -48,7 +48,7 @@ type Reaper struct {
 	closing   chan struct{} // closed by Close
 }
 
-// New returns a Guard. No process is started before the first child.
+// New returns a Reaper. No process is started before the first child.
 func New(cfg Config) (*Reaper, error) {
 	cfg.Incarnation = cmp.Or(cfg.Incarnation, rand.Text())
 	if strings.ContainsFunc(cfg.Incarnation, func(r rune) bool { return r <= ' ' || r == '/' || r > '~' }) {
@@ -246,7 +246,7 @@ func (g *Reaper) send(lines string) {
 	}
 }
 
-// awaitReaper waits for the end of a reaper and starts another one, unless the Guard is closed.
+// awaitReaper waits for the end of a reaper and starts another one, unless the Reaper is closed.
 func (g *Reaper) awaitReaper(cmd *exec.Cmd, pipe *os.File) {
 	err := cmd.Wait()
 	pipe.Close()

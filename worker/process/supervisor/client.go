@@ -182,7 +182,7 @@ func (c *Client) TakeOver(ctx context.Context) error {
 	return err
 }
 
-// OpenReaper starts the supervisor's guard, unless an earlier agent has; see reaper.Config. It returns
+// OpenReaper starts the supervisor's reaper, unless an earlier agent has; see reaper.Config. It returns
 // the tag for processes that this agent starts by itself: they are killed when it exits.
 func (c *Client) OpenReaper(ctx context.Context, incarnation, records string) (reaper.Tag, error) {
 	reply, err := c.request(ctx, message{Kind: kindOpenReaper, Key: incarnation, Value: []byte(records)})
@@ -233,7 +233,7 @@ func (c *Client) IsOlder(ctx context.Context) (bool, error) {
 	return len(rejections) > 0, err
 }
 
-// RenewLease extends the time until which supervised processes may run; see reaper.Guard.RenewUntil.
+// RenewLease extends the time until which supervised processes may run; see reaper.Reaper.RenewUntil.
 func (c *Client) RenewLease(until reaper.Instant) {
 	c.tell(message{Kind: kindRenew, Number: int64(until)})
 }

@@ -6,7 +6,7 @@
 //
 //   - child processes by key, with their exit codes, until the agent deletes them;
 //   - opaque values and open files by key, such as launch commands, listening sockets and locks;
-//   - the reaper, whose reaper enforces the lease of supervised drivers.
+//   - the reaper, which enforces the lease of supervised drivers.
 //
 // A new agent loads its configuration while the previous one is still running, and then takes over: it
 // receives all of this after the previous agent has exited and its last request has been carried out.

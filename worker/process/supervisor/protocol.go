@@ -71,7 +71,7 @@ type message struct {
 	files []int // descriptors that travel with it; the receiver owns its copies
 }
 
-// Farewell is how the reaper announces the worker's death; see reaper.Guard.SetFarewell.
+// Farewell is how the reaper announces the worker's death; see reaper.Reaper.SetFarewell.
 type Farewell struct {
 	Address string `cbor:"1,keyasint"`
 	Text    []byte `cbor:"2,keyasint"`

@@ -9,7 +9,7 @@ import (
 // TestManualsWheelsServeEveryPlatform follows "Installing the wheel" for a uv project.
 func TestManualsWheelsServeEveryPlatform(t *testing.T) {
 	useIndex(t)
-	_, sources, _ := strings.Cut(readText("../../../../docs/user-guide/dependencies.md"), "```toml\n")
+	_, sources, _ := strings.Cut(readText("../../../../docs/user-guide/dependencies.md"), "```ini\n")
 	sources, _, _ = strings.Cut(sources, "```")
 	files := tree{pyprojectFile: needsOne + sources}
 	wheels := regexp.MustCompile(`\.wheels/firesteel-(.*?)-.*whl`).FindAllStringSubmatch(sources, -1)

@@ -59,7 +59,7 @@ func TestRestoredMasterInvitesTheOthers(t *testing.T) {
 func TestHostThatJoinsARestoredClusterStartsItsWorker(t *testing.T) {
 	f := newMember(t, authority.Master, authority.Worker)
 	f.remove(masterDir)
-	f.listening = f.listening[:len(f.listening)-1]
+	f.cluster.Masters = f.cluster.Masters[:len(f.cluster.Masters)-1]
 	f.plans(Config{Join: f.invitation(fsm.RoleMaster)},
 		"configure master", startMaster, "save CA", "quorum", startWorker)
 }

@@ -2,14 +2,14 @@ package fsm
 
 import "iter"
 
-// A driver is held while its last run may be alive on a DEAD worker. A hold ends when the leader has waited for the
+// A driver is fenced while its last run may be alive on a DEAD worker. A fence ends when the leader has waited for the
 // lease, or earlier on word from the host, its provider or an operator.
 
-// holdsUntilStopped makes the state follow the processes of a lost worker: a killed supervised driver is held too,
-// a run that never started is launched again, and a worker is listed for as long as drivers are held for it.
+// holdsUntilStopped makes the state follow the processes of a lost worker: a killed supervised driver is fenced too,
+// a run that never started is launched again, and a worker is listed for as long as drivers are fenced for it.
 const holdsUntilStopped behaviour = "drivers are held until they have stopped"
 
-// endsWithHold reports whether a driver stays live during a hold, even if it will not run again.
+// endsWithHold reports whether a driver stays live during a fence, even if it will not run again.
 func (t *txn) endsWithHold(d *Driver) bool {
 	if d.Supervise && t.does(holdsUntilStopped) {
 		return true
@@ -26,10 +26,10 @@ func (t *txn) heldFor(workerID string) []*Driver {
 	return list(&t.fencedDrivers, workerExecPrefix(workerID))
 }
 
-// NoteFenceEnd records Driver.FencedUntil. Each leader waits for the whole hold again, so only it knows the time.
+// NoteFenceEnd records Driver.FencedUntil. Each leader waits for the whole fence again, so only it knows the time.
 type NoteFenceEnd struct {
 	Run   string `cbor:"1,keyasint"`
-	Fence int    `cbor:"2,keyasint"` // see Driver.Holds
+	Fence int    `cbor:"2,keyasint"` // see Driver.Fences
 	Until int64  `cbor:"3,keyasint"`
 }
 
@@ -77,7 +77,7 @@ func (sc *Schedule) leaseExtension(run *ScheduleRun, d *Driver, nextDue int64) *
 	return e
 }
 
-// notifyOfLongHold tells the webhooks of a schedule if a run is held for more than twice the lease. Its failure may
+// notifyOfLongHold tells the webhooks of a schedule if a run is fenced for more than twice the lease. Its failure may
 // not be known before the next due time.
 func (t *txn) notifyOfLongHold(d *Driver, reason string, at int64) {
 	e := d.LeaseExtension()
@@ -87,7 +87,7 @@ func (t *txn) notifyOfLongHold(d *Driver, reason string, at int64) {
 	}
 }
 
-// creditRetryDelay records that the hold of a driver, which is expiring, has included the delay of its retry.
+// creditRetryDelay records that the fence of a driver, which is expiring, has included the delay of its retry.
 func (t *txn) creditRetryDelay(d *Driver, at int64) {
 	e := d.LeaseExtension()
 	if sc, run := t.editRunOf(d); run != nil && at < e.Until && e.MaxMS >= sc.Spec.RetryDelayAfter(len(run.Attempts)) {
@@ -97,7 +97,7 @@ func (t *txn) creditRetryDelay(d *Driver, at int64) {
 }
 
 // ConfirmDown is an operator's word that nothing runs on a silent worker, or on a lost incarnation of a worker that
-// is connected. The drivers there are not held.
+// is connected. The drivers there are not fenced.
 type ConfirmDown struct {
 	ID       string `cbor:"1,keyasint"`
 	Reason   string `cbor:"2,keyasint"`

@@ -12,7 +12,7 @@ func TasksOn(platform string) string { return Tasks + " " + platform }
 // IsForTasks reports whether a label is that of programs that are not Spark's.
 func IsForTasks(label string) bool { return label == Tasks || strings.HasPrefix(label, Tasks+" ") }
 
-// describeTasks describes a native label to people: "native programs for linux/amd64".
+// describeTasks describes the label of a task program to users: "native programs for linux/amd64".
 func describeTasks(label string) string {
 	if platform, ok := strings.CutPrefix(label, Tasks+" "); ok {
 		return "native programs for " + platform
