@@ -75,15 +75,13 @@ func (s *scenario) earlyReplacement() string {
 	return "spark.firesteel.worker.replaceAfter 3s\n"
 }
 
-// withoutSpares returns the setting that disables automatic spares, if a new cluster of p has them.
+// withoutSpares returns the setting that disables automatic spares, if the manual of p has it.
 // Earlier versions reject that setting.
 func (s *scenario) withoutSpares(p programs) string {
 	const key = "spark.firesteel.connect.autoWarm.max"
 	if p.source != "" {
-		postinst, err := os.ReadFile(filepath.Join(p.source, "packaging", "postinst"))
-		scope.Must(s.t, err)
-		_, err = os.Stat(filepath.Join(p.source, "config", "new_clusters.go")) // has the defaults since 0.8.0
-		if err != nil && !strings.Contains(string(postinst), key) {
+		settings, err := os.ReadFile(filepath.Join(p.source, "docs", "reference", "settings.md"))
+		if err != nil || !strings.Contains(string(settings), key) {
 			return ""
 		}
 	}
