@@ -11,6 +11,9 @@ import (
 const (
 	// InTurnsPrefix and a path are the JDBC URL of a Derby database in a group's directory, see GroupCatalog.java.
 	InTurnsPrefix = "jdbc:derby-in-turns:"
+	// DefaultFormat is the spark.sql.sources.default with which new tables use Delta Lake and paths stay Parquet, see
+	// DefaultFormat.java.
+	DefaultFormat = "firesteel.DefaultFormat"
 	// BucketPrefix and the name of a bucket begin the S3A settings of that bucket.
 	BucketPrefix = "spark.hadoop.fs.s3a.bucket."
 	// KeyProviders makes S3A use a bucket's keys, and never the worker's own identity.
@@ -33,7 +36,11 @@ func Format(properties map[string]string) string {
 	if IcebergPrefix(properties) != "" {
 		return "iceberg"
 	}
-	return cmp.Or(properties[appconf.SQLSourcesDefaultKey], "parquet")
+	format := cmp.Or(properties[appconf.SQLSourcesDefaultKey], "parquet")
+	if format == DefaultFormat {
+		return "delta"
+	}
+	return format
 }
 
 // Warehouse returns the location of a catalog's new tables, or the name by which a REST server knows it.

@@ -97,7 +97,8 @@ final class CurrentDefinitions extends ExternalCatalogWithListener {
    * keeps that table even if its location is rejected.
    */
   @Override
-  public void createTable(CatalogTable table, boolean ignoreIfExists) {
+  public void createTable(CatalogTable definition, boolean ignoreIfExists) {
+    CatalogTable table = NewTables.withStockFormat(definition); // CREATE TABLE LIKE a view gets the default format
     String name = table.database() + "." + table.identifier().table();
     boolean isView = table.tableType().equals(CatalogTableType.VIEW());
     boolean isIgnored = ignoreIfExists && tableExists(table.database(), table.identifier().table());

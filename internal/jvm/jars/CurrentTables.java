@@ -49,10 +49,11 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
       CheckedListings.install(session.sessionState().conf());
       return CurrentDefinitions.install(session);
     });
+    extensions.injectResolutionRule(NewTables::new);
     extensions.injectPreCBORule(RefreshFiles::new);
     extensions.injectCheckRule(session -> plan -> {
       if (plan instanceof WriteToStream) { // Spark does not optimize it
-        DeltaDirectories.check(session, plan);
+        new DeltaDirectories(session).check(plan);
       }
       return BoxedUnit.UNIT;
     });
@@ -122,8 +123,9 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
         return plan;
       }
       Set<FileIndex> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+      DeltaDirectories directories = new DeltaDirectories(session);
       plan.foreach(node -> {
-        DeltaDirectories.check(session, node);
+        directories.check(node);
         HadoopFsRelation files = filesOf(node);
         if (files != null && seen.add(files.location())) {
           refresh(((LogicalRelation) node).catalogTable().get(), files);

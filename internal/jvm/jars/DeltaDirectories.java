@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Set;
+import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.Path;
 import org.apache.spark.sql.SaveMode;
@@ -19,35 +20,57 @@ import org.apache.spark.sql.execution.datasources.parquet.ParquetFileFormat;
 import scala.Option;
 
 /**
- * Keeps a directory from being used both as Parquet and as a Delta table. A script that names no format does that
- * once a team catalog has made Delta Lake the default.
+ * Keeps one statement from using a directory both as Parquet and as a Delta table. A script that names no format does
+ * that if it uses the directory of a team's table, or if its catalog makes Delta Lake the default for paths too.
  */
 final class DeltaDirectories {
   private static final String LOG = "_delta_log";
-  /** Bounds the requests for one read, whose wildcard can match thousands of paths. */
+  /** Bounds the requests for one read, whose wildcard can match thousands of directories. */
   private static final int MAX_DIRECTORIES = 16;
-  private static final String MANUAL = " See docs/user-guide/team-tables.md.";
+  private static final String MANUAL = " See docs/reference/catalogs.md#default-formats.";
 
-  private DeltaDirectories() {}
+  private final SparkSession session;
+  private Configuration hadoop; // most statements need none, and it is a copy
 
-  /** Checks one node of a statement's plan. */
-  static void check(SparkSession session, LogicalPlan plan) {
-    if (!session.sessionState().conf().defaultDataSourceName().equalsIgnoreCase("delta")) {
+  DeltaDirectories(SparkSession session) {
+    this.session = session;
+  }
+
+  /** Checks one node of the statement's plan. */
+  void check(LogicalPlan plan) {
+    String format = session.sessionState().conf().defaultDataSourceName();
+    if (!format.equalsIgnoreCase("delta") && !DefaultFormat.isNamed(format)) {
       return;
     }
     if (plan instanceof SaveIntoDataSourceCommand) {
       SaveIntoDataSourceCommand save = (SaveIntoDataSourceCommand) plan;
       Option<String> path = save.options().get("path");
       if (path.isDefined() && isOfDelta(save.dataSource(), "DeltaDataSource")) {
-        checkDeltaWrite(session, new Path(path.get()));
+        checkDeltaWrite(new Path(path.get()));
       }
     } else if (plan instanceof WriteToStream && isOfDelta(((WriteToStream) plan).sink(), "DeltaSink")) {
-      checkDeltaWrite(session, (Path) call(((WriteToStream) plan).sink(), "path"));
+      checkDeltaWrite((Path) ScalaValues.call(((WriteToStream) plan).sink(), "path"));
     } else if (plan instanceof InsertIntoHadoopFsRelationCommand) {
-      checkFileWrite(session, (InsertIntoHadoopFsRelationCommand) plan);
+      checkFileWrite((InsertIntoHadoopFsRelationCommand) plan);
     } else {
-      parquetDirectories(plan).forEach(dir -> checkRead(session, dir));
+      parquetDirectories(plan).forEach(this::checkRead);
     }
+  }
+
+  /** Reports whether a directory is a Delta table. */
+  boolean hasLog(Path dir) {
+    try {
+      return dir.getFileSystem(hadoop()).exists(new Path(dir, LOG));
+    } catch (IOException e) { // HDFS denies a path below a file, and the statement reports any other problem
+      return false;
+    }
+  }
+
+  private Configuration hadoop() {
+    if (hadoop == null) {
+      hadoop = session.sessionState().newHadoopConf();
+    }
+    return hadoop;
   }
 
   private static boolean isOfDelta(Object object, String simpleName) {
@@ -55,27 +78,26 @@ final class DeltaDirectories {
   }
 
   /** A Delta table ignores files that are not in its log. An overwrite deletes the log too. */
-  private static void checkFileWrite(SparkSession session, InsertIntoHadoopFsRelationCommand write) {
-    Path dir = withoutPartitions(write.outputPath());
-    if (write.mode() == SaveMode.Append && exists(session, new Path(dir, LOG))) {
+  private void checkFileWrite(InsertIntoHadoopFsRelationCommand write) {
+    Path dir = tableDirectory(write.outputPath());
+    if (write.mode() == SaveMode.Append && hasLog(dir)) {
       throw new IllegalArgumentException("Files appended to a Delta table: the table in " + dir + " would lack their "
           + "rows. Write with format(\"delta\")." + MANUAL);
     }
   }
 
   /** Delta Lake would begin a table without the existing rows, and VACUUM would delete their files. */
-  private static void checkDeltaWrite(SparkSession session, Path dir) {
-    Path log = new Path(dir, LOG);
+  private void checkDeltaWrite(Path dir) {
     // A concurrent first write creates the log before its files, so the log is checked again.
-    if (!exists(session, log) && hasParquetFiles(session, dir) && !exists(session, log)) {
+    if (!hasLog(dir) && hasParquetFiles(dir) && !hasLog(dir)) {
       throw new IllegalArgumentException("Parquet directory written as Delta: a Delta table in " + dir + " would lack "
           + "its existing rows. Write with format(\"parquet\"), or first run CONVERT TO DELTA." + MANUAL);
     }
   }
 
-  private static boolean hasParquetFiles(SparkSession session, Path dir) {
+  private boolean hasParquetFiles(Path dir) {
     try {
-      FileStatus[] entries = dir.getFileSystem(session.sessionState().newHadoopConf()).listStatus(dir);
+      FileStatus[] entries = dir.getFileSystem(hadoop()).listStatus(dir);
       return Arrays.stream(entries).anyMatch(entry -> entry.getPath().getName().matches(".*\\.parquet|.+=.*"));
     } catch (IOException e) { // it is new, or the write reports the problem
       return false;
@@ -83,15 +105,15 @@ final class DeltaDirectories {
   }
 
   /** Spark would return the rows of all versions. */
-  private static void checkRead(SparkSession session, Path dir) {
-    if (exists(session, new Path(dir, LOG))) {
+  private void checkRead(Path dir) {
+    if (hasLog(dir)) {
       throw new IllegalArgumentException("Delta table read as Parquet: " + dir + " also has the files of deleted and "
           + "overwritten rows. Read it with spark.read.format(\"delta\").load(PATH), or write it with "
           + "format(\"parquet\")." + MANUAL);
     }
   }
 
-  /** Returns the first directories that a plan reads as Parquet by their paths. */
+  /** Returns the first directories that a plan reads as Parquet by their paths, or by those of their files. */
   private static Set<Path> parquetDirectories(LogicalPlan plan) {
     Set<Path> dirs = new HashSet<>();
     if (!(plan instanceof LogicalRelation)) {
@@ -105,31 +127,16 @@ final class DeltaDirectories {
     if (!(files.fileFormat() instanceof ParquetFileFormat) || !(files.location() instanceof InMemoryFileIndex)) {
       return dirs;
     }
-    // The method's return type depends on the version of Scala.
-    scala.collection.Iterator<?> paths = ((scala.collection.Iterable<?>) call(files.location(), "rootPaths")).iterator();
-    while (paths.hasNext() && dirs.size() < MAX_DIRECTORIES) {
-      dirs.add(withoutPartitions((Path) paths.next()));
+    for (Object path : ScalaValues.toList(ScalaValues.call(files.location(), "rootPaths"))) {
+      if (dirs.size() < MAX_DIRECTORIES) {
+        dirs.add(tableDirectory((Path) path));
+      }
     }
     return dirs;
   }
 
-  private static Path withoutPartitions(Path dir) {
-    return dir.getName().contains("=") ? withoutPartitions(dir.getParent()) : dir;
-  }
-
-  private static Object call(Object object, String method) {
-    try {
-      return object.getClass().getMethod(method).invoke(object);
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("format of a directory not checked with this Spark version: " + e, e);
-    }
-  }
-
-  private static boolean exists(SparkSession session, Path path) {
-    try {
-      return path.getFileSystem(session.sessionState().newHadoopConf()).exists(path);
-    } catch (IOException e) { // HDFS denies a path below a file, and the read reports any other problem
-      return false;
-    }
+  /** Returns the directory to which a path belongs if it is a partition or a file that Spark has written. */
+  private static Path tableDirectory(Path path) {
+    return path.getName().matches(".+=.*|part-.*\\.parquet") ? tableDirectory(path.getParent()) : path;
   }
 }

@@ -74,12 +74,13 @@ var (
 	UIFilter = Jar{File: "filter.jar", Source: "TokenFilter.java", Class: "firesteel.javax.TokenFilter",
 		JakartaClass: "firesteel.jakarta.TokenFilter"}
 	// Writes is the Spark plugin that keeps a driver's writes and streams from losing rows. It also has the extension
-	// that makes the statements of a driver with a team catalog or a private catalog see the changes of others.
+	// that makes the statements of a driver with a team catalog or a private catalog see the changes of others, and the
+	// default format of a Delta Lake catalog.
 	Writes = Jar{File: "writes.jar", Source: "SharedPaths.java", Class: "firesteel.SharedPaths",
 		Library: "delta-storage-3.2.0.jar",
-		Helpers: "AbandonedStaging CheckedListings CurrentDefinitions CurrentTables DeltaDirectories DeltaOnFiles " +
-			"DeltaOnS3 DeniedPaths LocalMaster SafeWrites SharedPathsProbe StageOutput StreamCheckpoints " +
-			"StreamRecord TableLocations"}
+		Helpers: "AbandonedStaging CheckedListings CurrentDefinitions CurrentTables DefaultFormat DeltaDirectories " +
+			"DeltaOnFiles DeltaOnS3 DeniedPaths LocalMaster NewTables SafeWrites ScalaValues SharedPathsProbe " +
+			"StageOutput StreamCheckpoints StreamRecord TableLocations"}
 
 	// All lists the jars for the generator and the test.
 	All = []Jar{Canary, Catalog, Connect, HadoopFetch, History, Loan, Loss, Packages, Resolver, Storage,

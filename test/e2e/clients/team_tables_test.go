@@ -62,7 +62,7 @@ func TestTeamSharesTables(t *testing.T) {
 	c.createCatalog()
 	c.followGuide()
 	c.failWrites()
-	c.rejectMixedFormats()
+	c.savePaths()
 	c.denyPrivateLocations()
 	c.writeDuringFaults()
 	c.stopPausedHolder()
@@ -99,7 +99,8 @@ func (c *team) followGuide() {
 	c.ana.Run(blockOf(c.T, teamPage, "Write and change tables", "python"))
 	c.bob.Run(`
 assert rows("SELECT * FROM sales") == [("2026-01-02", 900)]
-fails(lambda: spark.range(1).write.saveAsTable("sales", mode="overwrite"), "overwriteSchema")
+fails(lambda: spark.range(1).write.saveAsTable("sales", "delta", "overwrite"), "overwriteSchema")
+fails(lambda: spark.table("sales").selectExpr("*", "1 AS new").write.saveAsTable("sales", mode="append"), "mergeSchema")
 ` + blockOf(c.T, teamPage, "Change the schema", "python"))
 	c.ana.Run(`assert spark.table("sales").dtypes == [("day", "date"), ("orders", "bigint")]` + "\n" +
 		blockOf(c.T, teamPage, "Read and remove old versions", "python"))
@@ -123,21 +124,24 @@ spark.range(2).write.saveAsTable("appended", mode="append")
 assert rows("SELECT * FROM fresh") == rows("SELECT * FROM appended") == [(0,), (1,)]`)
 }
 
-// rejectMixedFormats runs a script that relies on Spark's default format. It would get duplicate rows, or lose some.
-func (c *team) rejectMixedFormats() {
-	c.ana.Run(`
+// savePaths runs a script that relies on Spark's default format, and whose output pandas reads.
+func (c *team) savePaths() {
+	c.ana.Run(fmt.Sprintf(`
+import pandas
+path = %q
 days = spark.range(0, 3, 1, 1).selectExpr("id", "1 AS day")
-for _ in range(2):
-    days.write.partitionBy("day").save("unnamed", mode="overwrite")
-for path in ["unnamed", "unnamed/day=1"]:
-    fails(spark.read.parquet(path).count, "Delta table read as Parquet")
-fails(lambda: days.write.parquet("unnamed", mode="append"), "Files appended to a Delta table")
-assert spark.read.load("unnamed").count() == 3
-days.write.parquet("unnamed", mode="overwrite")
-fails(lambda: days.write.save("unnamed", mode="append"), "Parquet directory written as Delta")
+for first in [0, 1]:
+    days.where(f"id >= {first}").write.partitionBy("day").save(path, mode="overwrite")
+assert spark.read.load(path).count() == spark.read.parquet(path + "/*/*.parquet").count() == 2
+with_pandas = udf(lambda: len(pandas.read_parquet(path)), "int")
+assert spark.range(1).select(with_pandas()).first()[0] == 2
+fails(lambda: days.write.save(path, "delta", "append"), "Parquet directory written as Delta")
 stream = spark.readStream.format("rate").load().writeStream.option("checkpointLocation", "unnamed-checkpoint")
-fails(lambda: stream.start("unnamed"), "Parquet directory written as Delta")
-assert spark.read.parquet("unnamed").count() == 3`)
+fails(lambda: stream.format("delta").start(path), "Parquet directory written as Delta")
+table = spark.sql("DESCRIBE DETAIL sales").first().location
+fails(spark.read.load(table).count, "Delta table read as Parquet")
+fails(lambda: days.write.save(table, mode="append"), "Files appended to a Delta table")`,
+		teamStorage+"/groups/analytics/unnamed"))
 }
 
 func (c *team) denyPrivateLocations() {
@@ -147,7 +151,7 @@ spark.range(3).write.parquet(%[1]q)
 fails(lambda: spark.sql("CREATE TABLE own USING parquet LOCATION '%[1]s'"), "Location not shared", "users/ana")
 fails(lambda: spark.range(3).write.saveAsTable("own", path=%[1]q + "2"), "Location not shared")
 spark.range(3).write.saveAsTable("closed", format="parquet", path=%[2]q + "/a")
-spark.range(3).write.saveAsTable("closed_delta", path=%[2]q + "/b")
+spark.range(3).write.saveAsTable("closed_delta", format="delta", path=%[2]q + "/b")
 fails(lambda: spark.sql("ALTER TABLE closed SET LOCATION '%[1]s'"), "Location not shared")
 spark.range(1).write.saveAsTable("moved", format="parquet")
 fails(lambda: spark.range(3).write.saveAsTable("moved", "parquet", "overwrite", path=%[1]q + "3"), "the saved table")
@@ -172,7 +176,7 @@ def write(who, number):
     merge = f"MERGE INTO ledger USING ({row}) new ON ledger.who = %s AND ledger.number = new.number " \
         "WHEN NOT MATCHED THEN INSERT *"
     try:
-        spark.sql(merge % "new.who" if number % 2 else "INSERT INTO ledger " + row)
+        spark.sql(merge % "new.who" if number % 2 else "INSERT INTO ledger (who, number) " + row)
     except Exception as error:
         if number % 2 == 0 or "DELTA_CONCURRENT" not in str(error):
             raise
@@ -221,7 +225,7 @@ for number in itertools.count():
 	c.Logf("%d rows were acknowledged", len(want))
 	c.bob = c.open(c.bobsLaptop, "bob-again")
 	c.bob.Run(`
-found, want = rows("SELECT * FROM ledger"), [` + strings.Join(want, ", ") + `]
+found, want = rows("SELECT who, number FROM ledger"), [` + strings.Join(want, ", ") + `]
 unacknowledged = ("bob", sum(who == "bob" for who, _ in want))
 assert found in (sorted(want), sorted(want + [unacknowledged])), (found, want)`)
 }

@@ -15,14 +15,17 @@ import (
 type Workers []*diagnose.Machine
 
 // Complete returns a definition with what depends on the cluster: the storage of a catalog without an address. It also
-// checks that the workers have the default format. examine is called only if that is necessary.
+// checks that the workers support the catalog. examine is called only if that is necessary.
 func (d Definition) Complete(ctx context.Context, examine func(context.Context) (Workers, error)) (Definition, error) {
-	defaultsToDelta := d.Format == "" && d.TableFormat() == Delta
-	if !d.isInGroupDirectory() && !defaultsToDelta {
+	usesDelta := d.TableFormat() == Delta
+	if !d.isInGroupDirectory() && !usesDelta {
 		return d, nil
 	}
 	workers, err := examine(ctx)
 	if err != nil {
+		return d, err
+	}
+	if err := workers.checkVersions(); err != nil {
 		return d, err
 	}
 	if d.isInGroupDirectory() {
@@ -30,10 +33,20 @@ func (d Definition) Complete(ctx context.Context, examine func(context.Context) 
 			return d, err
 		}
 	}
-	if defaultsToDelta {
+	if usesDelta && d.Format == "" {
 		return d, workers.checkDelta()
 	}
 	return d, nil
+}
+
+// checkVersions returns an error if a worker has 0.9.0, which lacks GroupCatalog.java and DefaultFormat.java.
+func (all Workers) checkVersions() error {
+	for _, w := range all {
+		if !w.Report.GetLibraries().GetGroupCatalogs() {
+			return fmt.Errorf("worker %s is too old for this catalog: upgrade it", w.ID)
+		}
+	}
+	return nil
 }
 
 // storage returns the directory that has the directories of groups on all workers.
@@ -46,8 +59,6 @@ func (all Workers) storage() (string, error) {
 	for _, w := range all {
 		storage := w.Report.GetStorage()
 		switch {
-		case !w.Report.GetLibraries().GetGroupCatalogs():
-			return "", fmt.Errorf("worker %s is too old for a catalog in a group's directory: upgrade it", w.ID)
 		case storage.GetProblem() != "":
 			return "", fmt.Errorf("storage of worker %s not usable: %s", w.ID, storage.GetProblem())
 		case !storage.GetShared() && storage.GetAddress() != first.GetAddress():

@@ -33,9 +33,11 @@ func TestWorkersCompleteADefinition(t *testing.T) {
 			r.Libraries.Homes[0].Spark.Version = "3.4.4"
 		}},
 		"worker of 0.9.0": {change: func(r *report) { r.Libraries.GroupCatalogs = false }, want: "w1 is too old"},
-		"local storage":   {change: func(r *report) { r.Storage.Shared = false }, want: "no shared storage"},
-		"another path":    {change: func(r *report) { r.Storage.Dir = "/data" }, want: "directories differ"},
-		"broken mount":    {change: func(r *report) { r.Storage.Problem = "hung" }, want: "w1 not usable: hung"},
+		"Delta on 0.9.0": {change: func(r *report) { r.Libraries.GroupCatalogs = false },
+			definition: Definition{Database: "db", Format: Delta}, want: "w1 is too old"},
+		"local storage": {change: func(r *report) { r.Storage.Shared = false }, want: "no shared storage"},
+		"another path":  {change: func(r *report) { r.Storage.Dir = "/data" }, want: "directories differ"},
+		"broken mount":  {change: func(r *report) { r.Storage.Problem = "hung" }, want: "w1 not usable: hung"},
 	} {
 		var workers Workers
 		for i := range 2 {

@@ -1,0 +1,76 @@
+package firesteel;
+
+import java.util.Collections;
+import java.util.Map;
+import java.util.Set;
+import org.apache.spark.sql.connector.catalog.Table;
+import org.apache.spark.sql.connector.catalog.TableCapability;
+import org.apache.spark.sql.connector.catalog.TableProvider;
+import org.apache.spark.sql.connector.expressions.Transform;
+import org.apache.spark.sql.execution.datasources.parquet.ParquetFileFormat;
+import org.apache.spark.sql.types.StructType;
+import org.apache.spark.sql.util.CaseInsensitiveStringMap;
+
+/**
+ * The spark.sql.sources.default of a Delta Lake catalog. It is Parquet for paths, and NewTables replaces it with the
+ * format of each new table. Catalogs store the name of this class, see teamcatalog.DefaultFormat.
+ *
+ * <p>Spark has one default for tables and paths. Delta Lake as that default would give other programs the overwritten
+ * rows of a script's output. With Spark's own Parquet, saveAsTable would drop a table before any extension sees the
+ * overwrite. Spark does that unless the format is a TableProvider.
+ */
+@SuppressWarnings("serial")
+public final class DefaultFormat extends ParquetFileFormat implements TableProvider {
+  /** Reports whether a provider is this class, which means that a statement has specified none. */
+  static boolean isNamed(String provider) {
+    return DefaultFormat.class.getName().equals(provider);
+  }
+
+  /** Spark ignores a TableProvider whose name is in spark.sql.sources.useV1SourceList, as "parquet" is. */
+  @Override
+  public String shortName() {
+    return "default-parquet";
+  }
+
+  @Override
+  public boolean supportsExternalMetadata() {
+    return true;
+  }
+
+  @Override
+  public StructType inferSchema(CaseInsensitiveStringMap options) {
+    return new StructType();
+  }
+
+  /** Returns a table that can do nothing itself, so Spark reads and writes the path with the file format. */
+  @Override
+  public Table getTable(StructType schema, Transform[] partitioning, Map<String, String> properties) {
+    return new Table() {
+      @Override
+      public String name() {
+        return shortName();
+      }
+
+      @Override
+      public StructType schema() {
+        return schema;
+      }
+
+      @Override
+      public Set<TableCapability> capabilities() {
+        return Collections.singleton(TableCapability.V1_BATCH_WRITE);
+      }
+    };
+  }
+
+  /** The superclass considers both formats equal. */
+  @Override
+  public int hashCode() {
+    return ParquetFileFormat.class.hashCode();
+  }
+
+  /** Sends Spark's own class to the tasks. */
+  private Object writeReplace() {
+    return new ParquetFileFormat();
+  }
+}

@@ -1,0 +1,160 @@
+"""Writes tables and paths without naming a format, and prints what a program observes of them.
+
+Each line that begins with OBSERVED must be the same on stock Spark and with the default format of a Delta Lake catalog.
+"""
+from collections.abc import Callable
+from pathlib import Path
+
+from pyspark.sql import DataFrame, SparkSession
+
+spark = SparkSession.builder.getOrCreate()
+has_delta = "Delta" in str(spark.conf.get("spark.sql.extensions", ""))
+here = Path.cwd()
+
+
+def orders(*days: str) -> DataFrame:
+    values = ", ".join(f"('{day}', 'shop of {day}', {len(day)})" for day in days)
+    return spark.sql(f"SELECT * FROM VALUES {values} AS orders(day, shop, amount)").coalesce(1)
+
+
+def observe(what: str, rows: DataFrame) -> None:
+    print("OBSERVED", what, rows.dtypes, sorted(str(tuple(row)) for row in rows.collect()), flush=True)
+
+
+def observe_files(path: Path) -> None:
+    """Reads a directory as Spark's readers and as other programs do."""
+    observe(f"load {path.name}", spark.read.load(str(path)))
+    observe(f"parquet {path.name}", spark.read.parquet(str(path)))
+    observe(f"all files of {path.name}", spark.read.parquet(*map(str, path.rglob("*.parquet"))))
+
+
+def expect_provider(table: str, with_delta: str) -> None:
+    want = with_delta if has_delta else "parquet"
+    provider = spark.sql(f"DESCRIBE EXTENDED {table}").where("col_name = 'Provider'").collect()[0][1]
+    assert provider == want, f"{table} has the provider {provider}, want {want}"
+
+
+def expect_error(action: Callable[[], object], text: str) -> None:
+    try:
+        action()
+    except Exception as error:  # noqa: BLE001
+        assert text in str(error), error
+    else:
+        raise AssertionError(f"no error with {text}")
+
+
+def stream(path: Path) -> DataFrame:
+    return spark.readStream.schema(orders("a").schema).load(str(path))
+
+
+def write_paths() -> None:
+    path = here / "saved"
+    orders("a").write.save(str(path))
+    expect_error(lambda: orders("b").write.save(str(path)), "already exists")
+    orders("c").write.save(str(path), mode="overwrite")
+    orders("d").write.save(str(path), mode="append")
+    orders("e").write.parquet(str(path), mode="append")
+    orders("f").write.save(str(path), mode="ignore")
+    observe_files(path)
+    observe("wildcard", spark.read.load(f"{path}/*.parquet"))
+    observe("schema", spark.read.schema("amount INT").load([str(path), str(path)]))
+    for day in "ab":
+        orders(day).write.partitionBy("day").save(str(here / "parts"), mode="overwrite")
+    observe_files(here / "parts")
+    writer = stream(path).writeStream.trigger(availableNow=True).option("checkpointLocation", str(here / "checkpoint"))
+    writer.start(str(here / "streamed")).awaitTermination()
+    observe_files(here / "streamed")
+
+
+def write_tables_at_paths() -> None:
+    path = here / "external"
+    for day in "ab":
+        spark.sql("DROP TABLE IF EXISTS external")
+        orders(day).write.saveAsTable("external", mode="overwrite", path=str(path))
+    orders("c").write.saveAsTable("external", mode="overwrite", path=str(path))
+    orders("d").write.saveAsTable("external", mode="append")
+    observe_files(path)
+    spark.sql(f"CREATE TABLE located LOCATION '{path}'")
+    spark.sql(f"CREATE TABLE selected LOCATION '{here}/selected' AS SELECT * FROM located")
+    spark.catalog.createTable("registered", str(path))
+    for table in ["external", "located", "selected", "registered"]:
+        observe(table, spark.table(table))
+        expect_provider(table, "parquet")
+
+
+def write_tables() -> None:
+    orders("a").write.partitionBy("DAY").saveAsTable("saved")
+    spark.sql("CREATE TABLE created (day STRING, shop STRING, amount INT) PARTITIONED BY (day)")
+    spark.sql("CREATE TABLE copied PARTITIONED BY (shop, day) AS SELECT * FROM saved")
+    orders("a").writeTo("written").create()
+    spark.sql("SELECT 'web', 7, 'b'").write.insertInto("saved")
+    spark.sql("INSERT INTO created VALUES ('web', 7, 'b')")
+    orders("c").write.saveAsTable("written", mode="append")
+    for table in ["saved", "created", "copied", "written"]:
+        observe(table, spark.table(table))
+        expect_provider(table, "delta")
+
+
+def overwrite_tables() -> None:
+    spark.conf.set("spark.sql.sources.partitionOverwriteMode", "dynamic")
+    orders("c").write.partitionBy("day").saveAsTable("saved", mode="overwrite")
+    observe("other partitions", spark.table("saved"))
+    spark.conf.unset("spark.sql.sources.partitionOverwriteMode")
+    orders("d").select("amount", "day").write.saveAsTable("saved", mode="overwrite")
+    observe("fewer columns", spark.table("saved"))
+    expect_provider("saved", "delta")
+
+
+def write_parquet_tables() -> None:
+    orders("a").write.saveAsTable("chosen", format="parquet")
+    orders("b").write.saveAsTable("chosen", mode="append")
+    observe("appended", spark.table("chosen"))
+    orders("c").write.saveAsTable("chosen", mode="overwrite")
+    observe("overwritten", spark.table("chosen"))
+    spark.sql("CREATE VIEW shown AS SELECT * FROM chosen")
+    spark.sql("CREATE TABLE alike LIKE shown")
+    expect_provider("chosen", "parquet")
+    expect_provider("alike", "parquet")
+
+
+def days(table: str) -> list[str]:
+    return sorted(row.day for row in spark.table(table).collect())
+
+
+def use_delta() -> None:
+    """Checks what stock Spark cannot do."""
+    bad = orders("e").selectExpr("raise_error('bad value') IS NULL AS day")
+    expect_error(lambda: bad.write.saveAsTable("saved", mode="overwrite"), "bad value")
+    assert days("saved") == ["d"]
+
+    spark.sql("ALTER TABLE written SET TBLPROPERTIES (steward = 'ana')")
+    orders("c", "c").write.option("replaceWhere", "day = 'c'").saveAsTable("written", mode="overwrite")
+    assert days("written") == ["a", "c", "c"]
+    spark.sql("SELECT 'f' AS day").write.saveAsTable("written", mode="overwrite")
+    assert spark.sql("SHOW TBLPROPERTIES written (steward)").collect()[0].value == "ana"
+    keeping = orders("g").write.option("overwriteSchema", False)
+    expect_error(lambda: keeping.saveAsTable("written", mode="overwrite"), "overwriteSchema")
+
+    location = spark.sql("DESCRIBE DETAIL written").collect()[0].location
+    spark.sql(f"CREATE TABLE again LOCATION '{location}'")
+    assert days("again") == ["f"]
+    for path in [location, location + "/*.parquet"]:
+        expect_error(spark.read.load(path).count, "Delta table read as Parquet")
+    expect_error(lambda: orders("h").write.save(location, mode="append"), "Files appended to a Delta table")
+
+    spark.sql("CREATE OR REPLACE TABLE replaced AS SELECT 'i' AS day")
+    expect_provider("replaced", "delta")
+    writer = stream(here / "saved").writeStream.trigger(availableNow=True)
+    writer.option("checkpointLocation", str(here / "table-checkpoint"))
+    expect_error(lambda: writer.toTable("streamed"), "provider(delta)")
+    writer.format("delta").toTable("streamed").awaitTermination()
+    assert days("streamed") == ["c", "d", "e"]
+
+
+write_paths()
+write_tables_at_paths()
+write_tables()
+overwrite_tables()
+write_parquet_tables()
+if has_delta:
+    use_delta()
