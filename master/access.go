@@ -22,9 +22,12 @@ import (
 func (m *Master) openGuard() component {
 	deps := access.Deps{Log: m.log, Refused: m.metrics.Refused}
 	if m.cfg.Credentials != nil {
-		m.people = access.NewPeople(access.People{State: m.stateOfTokens, Barrier: m.readBarrier,
+		barrier := lateReplica{m}.ReadBarrier
+		m.people = access.NewPeople(access.People{State: m.stateOfTokens, Barrier: barrier,
 			SessionKey: m.sessionKey, ACLs: m.acls(), CheckClock: func() error { return m.quorum.Clock().Err() }})
-		deps.Identify, deps.Barrier, deps.CheckWorker = m.people.Identify, m.readBarrier, m.checkPoolWorker
+		deps.Identify = m.people.Identify
+		deps.Barrier = barrier
+		deps.CheckWorker = m.checkPoolWorker
 		deps.IdentifyPass = m.people.IdentifyPass
 		deps.State = m.stateOfTokens
 	}

@@ -80,12 +80,12 @@ func (c *changeSite) outcome(id string, rejection error) string {
 		return rejection.Error()
 	}
 	for timeout := time.After(patience); ; {
-		if d, ended := c.state().CompletedDriver(id); ended {
+		if d, ended := c.fsm.State().CompletedDriver(id); ended {
 			return d.Exception
 		}
 		select {
 		case m := <-c.worker.inbox:
-			if d, live := c.state().Driver(m.GetLaunchDriver().GetRunId()); live && d.ID == id {
+			if d, live := c.fsm.State().Driver(m.GetLaunchDriver().GetRunId()); live && d.ID == id {
 				return c.describe(m.GetLaunchDriver(), d)
 			}
 		case <-time.After(20 * time.Millisecond): // the worker gets no message about a launch that has failed
@@ -181,8 +181,8 @@ func (c *changeSite) createCatalog() {
 	sales := teamCatalog("sales", "etl")
 	c.must(c.put(sales))
 	for _, user := range []string{"ana", "bob"} { // as after a worker has found no private tables
-		if u, _ := c.state().User(user); u.DefaultCatalog == nil {
-			c.must(nil, c.propose(c.Context(),
+		if u, _ := c.fsm.State().User(user); u.DefaultCatalog == nil {
+			c.must(nil, c.quorum.Propose(c.Context(),
 				&fsm.SetDefaultCatalog{User: user, Catalog: fsm.DefaultCatalog{Name: "sales"}}, nil))
 		}
 	}
@@ -261,7 +261,7 @@ func setWebhook(format string) func(*changeSite) {
 
 func wantWebhook(format string) func(*changeSite) {
 	return func(c *changeSite) {
-		if w, _ := c.state().Webhook("chat"); w.Format != format {
+		if w, _ := c.fsm.State().Webhook("chat"); w.Format != format {
 			c.Errorf("webhook format = %q, want %s", w.Format, format)
 		}
 	}

@@ -119,7 +119,7 @@ var changeTable = []changedKind{
 			{change: func(c *changeSite) {
 				atOnce(updateUser(&pb.UpdateUserRequest{AddGroups: []string{"a"}}),
 					updateUser(&pb.UpdateUserRequest{AddGroups: []string{"b"}}))(c)
-				if u, _ := c.state().User("ana"); !slices.Equal(u.Groups(), []string{"a", "b", "etl"}) {
+				if u, _ := c.fsm.State().User("ana"); !slices.Equal(u.Groups(), []string{"a", "b", "etl"}) {
 					c.Errorf("groups = %q, want both new ones", u.Groups())
 				}
 			}, all: inSales},
@@ -157,7 +157,7 @@ var changeTable = []changedKind{
 				errs := make([]error, 2)
 				atOnce(func(c *changeSite) { errs[0] = c.setRetries(read, 1) },
 					func(c *changeSite) { errs[1] = c.setRetries(read, 2) })(c)
-				sc, _ := c.state().Schedule(fsm.ScheduleKey{Owner: "ana", Name: "classic"})
+				sc, _ := c.fsm.State().Schedule(fsm.ScheduleKey{Owner: "ana", Name: "classic"})
 				c.must(nil, errs[sc.Spec.Retries-1])
 				c.wantErrorWith(errs[2-sc.Spec.Retries], "changed by another request")
 			}, all: anyLaunch},

@@ -35,7 +35,7 @@ func TestMastersWithCertificatesOfAnotherDateFormAQuorum(t *testing.T) {
 		credentials["m3"] = credentialsOf(t, a, authority.Master, "m3")
 	})
 	for _, m := range openThree(t, func(cfg *Config) { cfg.Credentials = credentials[cfg.ID] }) {
-		if err := m.propose(t.Context(), &fsm.RecordAction{Action: "test"}, nil); err != nil {
+		if err := m.quorum.Propose(t.Context(), &fsm.RecordAction{Action: "test"}, nil); err != nil {
 			t.Errorf("%s: %v", m.cfg.ID, err)
 		}
 	}
@@ -87,7 +87,7 @@ func TestRemovedMasterIsRevokedHoweverLongAgo(t *testing.T) {
 	t.Parallel()
 	m := openOne(t, func(cfg *Config) { cfg.Credentials = credentialsOf(t, newAuthority(t), authority.Master, cfg.ID) })
 	removed := time.UnixMilli(time.Now().AddDate(-1, 0, 0).UnixMilli())
-	if err := m.propose(t.Context(), &fsm.RemoveMaster{ID: "m4", At: removed.UnixMilli()}, nil); err != nil {
+	if err := m.quorum.Propose(t.Context(), &fsm.RemoveMaster{ID: "m4", At: removed.UnixMilli()}, nil); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, m, "it is revoked", func(*fsm.State) bool {
@@ -118,12 +118,12 @@ func TestMasterWithAWrongClockNeitherLeadsNorIssues(t *testing.T) {
 		_, err := m.certificates.Server().Own(t.Context(), &clusterpb.RenewRequest{CertificateRequest: request})
 		return err
 	}
-	write := func() error { return m.propose(t.Context(), &fsm.RecordAction{Action: "test"}, nil) }
+	write := func() error { return m.quorum.Propose(t.Context(), &fsm.RecordAction{Action: "test"}, nil) }
 	tokens := map[time.Duration]string{}
 	for _, ttl := range []time.Duration{0, time.Hour} {
 		text, record, err := token.New(token.Spec{Role: fsm.RoleViewer, User: "ana", Fingerprint: a.Fingerprint(),
 			At: time.Now(), TTL: ttl})
-		if err = errors.Join(err, m.propose(t.Context(), &fsm.CreateToken{Token: record}, nil)); err != nil {
+		if err = errors.Join(err, m.quorum.Propose(t.Context(), &fsm.CreateToken{Token: record}, nil)); err != nil {
 			t.Fatal(err)
 		}
 		tokens[ttl] = text

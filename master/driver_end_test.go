@@ -67,7 +67,7 @@ func TestEvictedDriverNamesTheDrain(t *testing.T) {
 	}
 	for _, c := range []fsm.Command{&fsm.DecommissionWorker{ID: "worker-1", At: 1},
 		&fsm.EvictWorkers{IDs: []string{"worker-1"}, At: 2}} {
-		if err := m.propose(t.Context(), c, nil); err != nil {
+		if err := m.quorum.Propose(t.Context(), c, nil); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -26,7 +26,8 @@ func (a adminService) ChangeSettings(ctx context.Context, r *clusterpb.ChangeSet
 	if err != nil || !r.GetDryRun() {
 		return reply, err
 	}
-	m, s := a.m, a.m.state()
+	m := a.m
+	s := m.fsm.State()
 	reply.Impact = settings.Deps{
 		Settings: m.cfg.Spark, Scheduling: m.scheduling, Secured: !m.guard.Open(), ServesConnect: m.cfg.Connect != nil,
 		Examine: func(ctx context.Context, id string) (*clusterpb.MachineReport, error) {

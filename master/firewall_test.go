@@ -67,7 +67,7 @@ func TestLeaderThatMastersCannotConnectToHandsOver(t *testing.T) {
 		_, err := others[0].quorum.Server().ListMasters(t.Context(), &clusterpb.ListMastersRequest{})
 		forwarded <- err
 	}()
-	if err := others[0].propose(t.Context(), &fsm.RecordAction{Action: "test"}, nil); err != nil {
+	if err := others[0].quorum.Propose(t.Context(), &fsm.RecordAction{Action: "test"}, nil); err != nil {
 		t.Errorf("forwarded write: %v", err)
 	}
 	t.Logf("committed after %s", time.Since(began))

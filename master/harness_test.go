@@ -39,7 +39,7 @@ type none struct{}
 
 // propose has a command committed, wherever the leader is, and returns its result.
 func propose[R any](ctx context.Context, m *Master, c fsm.Command) (result R, err error) {
-	err = m.propose(ctx, c, &result)
+	err = m.quorum.Propose(ctx, c, &result)
 	return result, err
 }
 

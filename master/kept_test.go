@@ -84,7 +84,7 @@ func testKeptDir(t *testing.T, keptDir string) {
 // checkRaise checks that a master has saved and raised a state if that was older than fsm.LiveFormat.
 func checkRaise(t *testing.T, m *Master, old *fsm.State) {
 	t.Helper()
-	if got, want := m.state().Format(), max(old.Format(), fsm.LiveFormat); got != want {
+	if got, want := m.fsm.State().Format(), max(old.Format(), fsm.LiveFormat); got != want {
 		t.Errorf("format = %d, want %d", got, want)
 	}
 	backups, _ := filepath.Glob(filepath.Join(m.cfg.DataDir, "before-upgrade-*.snapshot"))
@@ -130,8 +130,8 @@ func TestOldDataIsNotRaisedWithoutABackup(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), readyTimeout)
 	defer cancel()
-	if _, err := propose[none](ctx, m, &fsm.ClearCompleted{}); err == nil || m.state().Format() != 3 {
-		t.Errorf("request = %v in format %d, want an error in format 3", err, m.state().Format())
+	if _, err := propose[none](ctx, m, &fsm.ClearCompleted{}); err == nil || m.fsm.State().Format() != 3 {
+		t.Errorf("request = %v in format %d, want an error in format 3", err, m.fsm.State().Format())
 	}
 	if err := os.RemoveAll(obstacle); err != nil {
 		t.Fatal(err)

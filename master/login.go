@@ -27,7 +27,7 @@ const logoutTimeout = 10 * time.Second
 
 // logOut ends a session on all masters, even if the browser does not wait for the response.
 func (m *Master) logOut(ctx context.Context, c *fsm.LogOut) error {
-	if m.state().CanWrite(c) != nil {
+	if m.fsm.State().CanWrite(c) != nil {
 		return errors.New("an administrator has not yet run clusterctl masters finish-upgrade")
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), logoutTimeout)
@@ -35,7 +35,7 @@ func (m *Master) logOut(ctx context.Context, c *fsm.LogOut) error {
 	if err := m.quorum.Propose(ctx, c, nil); err != nil {
 		return err
 	}
-	return m.readBarrier(ctx)
+	return m.quorum.ReadBarrier(ctx)
 }
 
 // pass returns what creates the passes of Spark UIs; nil on a cluster without authentication.

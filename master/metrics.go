@@ -16,7 +16,7 @@ import (
 // newMetrics returns the metrics of this master. They are read once its ports are served.
 func (m *Master) newMetrics() *metrics.Master {
 	return metrics.NewMaster(metrics.MasterDeps{
-		State: m.state, Leading: m.Leading, Ready: m.ready, Servlets: m.cfg.Spark.MetricsServlets(),
+		State: lateReplica{m}.State, Leading: m.Leading, Ready: m.ready, Servlets: m.cfg.Spark.MetricsServlets(),
 		Raft:        func() raftnode.Stats { return m.node.Stats() },
 		Cluster:     func() view.Cluster { return m.quorum.Masters() },
 		Scheduling:  func() scheduler.Settings { return m.scheduling },

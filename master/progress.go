@@ -81,7 +81,7 @@ func (m *Master) workersLockedOut() (lockedOut, everConnected bool) {
 // sampleWorkers implements progress.Deps.SampleWorkers.
 func (m *Master) sampleWorkers(n int) []string {
 	var ids []string
-	for w := range m.state().Workers() {
+	for w := range m.fsm.State().Workers() {
 		if w.State != fsm.WorkerDead {
 			ids = append(ids, w.ID)
 		}
@@ -98,7 +98,7 @@ func (m *Master) countReached(ctx context.Context, master string, workers []stri
 	request := &clusterpb.ReachRequest{WorkerIds: workers, TimeoutMs: uint32(timeout.Milliseconds())}
 	var reply *clusterpb.ReachReply
 	if master == m.cfg.ID {
-		reply, _ = (&reachability.Server{State: m.state, Probe: m.prober.Probe}).Reach(ctx, request)
+		reply, _ = (&reachability.Server{State: m.fsm.State, Probe: m.prober.Probe}).Reach(ctx, request)
 	} else if conn, err := m.pool.Conn(master); err == nil {
 		reply, _ = clusterpb.NewReachabilityClient(conn).Reach(ctx, request)
 	}

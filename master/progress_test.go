@@ -97,7 +97,7 @@ func TestMasterWhoseLastTermHangsDoesNotKeepTheLeadership(t *testing.T) {
 		f := m.progress.Fault()
 		return f != nil && f.Cause == progress.Term && !m.node.IsLeader()
 	})
-	if err := leaderOf(t, others).propose(t.Context(), &fsm.RecordAction{Action: "test"}, nil); err != nil {
+	if err := leaderOf(t, others).quorum.Propose(t.Context(), &fsm.RecordAction{Action: "test"}, nil); err != nil {
 		t.Error(err)
 	}
 }
@@ -116,7 +116,7 @@ func TestLeaderThatWorkersCannotConnectToHandsOver(t *testing.T) {
 	eventually(t, m, "it reports the cause", func(*fsm.State) bool {
 		return strings.Contains(m.progress.Report().Problem, "workers cannot connect")
 	})
-	if w, ok := next.state().Worker("w1"); !ok || w.State == fsm.WorkerDead {
+	if w, ok := next.fsm.State().Worker("w1"); !ok || w.State == fsm.WorkerDead {
 		t.Error("the worker was lost")
 	}
 }

@@ -20,7 +20,7 @@ func TestTwoRestoresOfOneBackupShareNoUserNumber(t *testing.T) {
 		hello.HighestUserNumber = uint32(used)
 		session(t, m, side, hello).welcome()
 		filler := bytes.Repeat([]byte{1}, 32)
-		if err := m.propose(t.Context(), &fsm.AddUser{Name: "dave", Role: fsm.RoleSubmitter, At: now(),
+		if err := m.quorum.Propose(t.Context(), &fsm.AddUser{Name: "dave", Role: fsm.RoleSubmitter, At: now(),
 			Secret: fsm.UserSecret{Salt: filler}, Token: fsm.Token{ID: "t", Hash: filler}}, nil); err != nil {
 			t.Fatal(err)
 		}

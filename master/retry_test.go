@@ -150,7 +150,9 @@ func (r *retrier) leader() *guarded { return &guarded{r.T, leaderOf(r.T, r.maste
 func (r *retrier) effects() string {
 	r.Helper()
 	for _, m := range r.masters {
-		eventually(r.T, m, "it is up to date", func(*fsm.State) bool { return m.readBarrier(r.Context()) == nil })
+		eventually(r.T, m, "it is up to date", func(*fsm.State) bool {
+			return m.quorum.ReadBarrier(r.Context()) == nil
+		})
 	}
 	l := r.leader()
 	audit := l.fsm.State().History().Audit(history.AuditFilter{})

@@ -98,7 +98,7 @@ func createDaily(t *testing.T, m *Master, from time.Time, after time.Duration) {
 	spec := &fsm.ScheduleSpec{Cron: from.Add(after).UTC().Format("4 15 * * *"), TimeZone: "UTC", Retries: 1,
 		RetryDelayMS: 1000, TimeLimitMS: (20 * time.Minute).Milliseconds(), AppResource: "file:/x/app.jar",
 		MainClass: "org.acme.Main"}
-	if err := m.propose(t.Context(), &fsm.PutSchedules{At: from.UnixMilli(),
+	if err := m.quorum.Propose(t.Context(), &fsm.PutSchedules{At: from.UnixMilli(),
 		Schedules: []fsm.NewSchedule{{Name: dailyKey.Name, Spec: spec}}}, nil); err != nil {
 		t.Fatal(err)
 	}
@@ -154,7 +154,7 @@ func TestRevertedMasterRepeatsNoRun(t *testing.T) {
 			r.hello.Drivers = nil
 			r.revert()
 			for range c.commands {
-				r.check(r.m.propose(t.Context(), &fsm.RecordAction{Action: "test"}, nil))
+				r.check(r.m.quorum.Propose(t.Context(), &fsm.RecordAction{Action: "test"}, nil))
 			}
 			if r.m.node.Term() < r.hello.GetSeenTerm() {
 				t.Fatalf("term %d has not caught up", r.m.node.Term())
@@ -177,7 +177,7 @@ func TestDriverIsToldOfAnExecutorThatTheMastersHaveForgotten(t *testing.T) {
 	t.Parallel()
 	m, side := openOne(t), workerSide(t)
 	driver, _, app := startJob(t, m, 0)
-	if err := m.propose(t.Context(), &fsm.NoteRevert{Worker: "w1", At: now()}, nil); err != nil {
+	if err := m.quorum.Propose(t.Context(), &fsm.NoteRevert{Worker: "w1", At: now()}, nil); err != nil {
 		t.Fatal(err)
 	}
 	hello := helloOf(side, "w1")
@@ -204,7 +204,7 @@ func TestRevertedMasterReusesNoUserNumberWithoutItsWorkers(t *testing.T) {
 	r := newRevertible(t, func(cfg *Config) { cfg.Credentials = credentialsOf(t, a, authority.Master, cfg.ID) })
 	addUser := func(name string) int {
 		filler := bytes.Repeat([]byte(name[:1]), 32)
-		r.check(r.m.propose(t.Context(), &fsm.AddUser{Name: name, Role: fsm.RoleSubmitter, At: now(),
+		r.check(r.m.quorum.Propose(t.Context(), &fsm.AddUser{Name: name, Role: fsm.RoleSubmitter, At: now(),
 			Secret: fsm.UserSecret{Salt: filler}, Token: fsm.Token{ID: name, Hash: filler}}, nil))
 		u, _ := r.m.fsm.State().User(name)
 		return u.Number
@@ -298,7 +298,7 @@ func TestLeaderWithAWrongClockNeitherStartsNorKillsARun(t *testing.T) {
 	})
 	// The start of another run shows that the leader has looked at its schedules since.
 	daily, _ := m.fsm.State().Schedule(dailyKey)
-	if err := m.propose(t.Context(), &fsm.PutSchedules{At: now(),
+	if err := m.quorum.Propose(t.Context(), &fsm.PutSchedules{At: now(),
 		Schedules: []fsm.NewSchedule{{Name: "other", Spec: daily.Spec}}}, nil); err != nil {
 		t.Fatal(err)
 	}

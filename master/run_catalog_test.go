@@ -15,7 +15,7 @@ func TestSessionsOfARunKeepTheCatalogOfItsAdmission(t *testing.T) {
 		c.followDefault()
 		c.useCatalog(test.admitted)
 		id := c.mustLaunch(c.run("connect"))
-		run, _ := c.state().Driver(id)
+		run, _ := c.fsm.State().Driver(id)
 		session := servers.Spec{Kind: fsm.ConnectServer, Name: "step", By: admission.Submitter{User: c.owner},
 			Job: &servers.ConnectJob{Run: run}}
 		c.useCatalog(test.later)
@@ -24,7 +24,7 @@ func TestSessionsOfARunKeepTheCatalogOfItsAdmission(t *testing.T) {
 		c.must(nil, err)
 		server, err := c.servers.Start(c.Context(), spec)
 		c.must(nil, err)
-		if d, _ := c.state().Driver(server.ID); d.Admission.Catalog != test.admitted {
+		if d, _ := c.fsm.State().Driver(server.ID); d.Admission.Catalog != test.admitted {
 			t.Errorf("catalog of a later session = %q, want %q", d.Admission.Catalog, test.admitted)
 		}
 		if test.admitted == "" {

@@ -16,8 +16,8 @@ func (c *changeSite) useCatalog(name string) {
 
 // followDefault makes the owner's schedules like those of an upgraded cluster.
 func (c *changeSite) followDefault() {
-	for sc := range c.state().Schedules() {
-		c.must(nil, c.propose(c.Context(), &fsm.PutSchedules{Owner: c.owner, Schedules: []fsm.NewSchedule{
+	for sc := range c.fsm.State().Schedules() {
+		c.must(nil, c.quorum.Propose(c.Context(), &fsm.PutSchedules{Owner: c.owner, Schedules: []fsm.NewSchedule{
 			{Name: sc.Key.Name, Spec: sc.Spec, Admission: sc.Admission, Uploads: sc.Uploads}}}, nil))
 	}
 }
@@ -121,7 +121,7 @@ func TestScheduleOfARemovedUserIsTransferredWithItsFiles(t *testing.T) {
 	c.must(nil, c.setRetries(c.exported(), 1)) // this needs the script among bob's own uploads
 	id, err := c.run("classic")
 	c.wantOutcome(c.outcome(id, err), inSales)
-	if d, _ := c.state().Driver(id); d.Owner != "bob" || d.Uploads.Owner != "bob" {
+	if d, _ := c.fsm.State().Driver(id); d.Owner != "bob" || d.Uploads.Owner != "bob" {
 		t.Errorf("the driver belongs to %q, and its script to %q", d.Owner, d.Uploads.Owner)
 	}
 }

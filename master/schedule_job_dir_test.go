@@ -27,7 +27,7 @@ func TestUpdateWithoutAuthenticationKeepsTheDirectoryOfASchedule(t *testing.T) {
 					AppResource: "file:/etl.py", Properties: map[string]string{appconf.PythonProjectKey: project}}}}})
 			scope.Must(t, err)
 		}
-		if sc, _ := m.state().Schedule(fsm.ScheduleKey{Name: name}); sc.Admission.Principal != want {
+		if sc, _ := m.fsm.State().Schedule(fsm.ScheduleKey{Name: name}); sc.Admission.Principal != want {
 			t.Errorf("%s runs as %q, want %q", name, sc.Admission.Principal, want)
 		}
 	}

@@ -74,7 +74,7 @@ func TestImpactOfSettings(t *testing.T) {
 			}
 		}
 	}
-	if revision := c.state().Settings().Revision; revision != 0 {
+	if revision := c.fsm.State().Settings().Revision; revision != 0 {
 		t.Errorf("revision after dry runs = %d, want 0", revision)
 	}
 }
@@ -143,7 +143,7 @@ func TestDryRunOfAKillChecksTheOwner(t *testing.T) {
 			t.Errorf("error = %v, want %s", err, want)
 		}
 	}
-	if d, live := c.state().Driver(c.serverID); !live || d.Ending() {
+	if d, live := c.fsm.State().Driver(c.serverID); !live || d.Ending() {
 		t.Error("a dry run has stopped the server")
 	}
 }

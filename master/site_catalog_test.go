@@ -28,7 +28,7 @@ var siteLocations = map[string]string{
 // wantAdmitted checks the catalog of a driver or server, and whether its command has a site default.
 func (c *changeSite) wantAdmitted(id, catalog, key string, hasValue bool) {
 	c.Helper()
-	d, _ := c.state().Driver(id)
+	d, _ := c.fsm.State().Driver(id)
 	description, err := messages.DecodeDriverDescription(d.Description, javaser.DefaultLimits())
 	c.must(nil, err)
 	got := driverspec.CommandOf(&description.Command).Get(key)
@@ -40,7 +40,7 @@ func (c *changeSite) wantAdmitted(id, catalog, key string, hasValue bool) {
 
 // serverOfRun starts the server of a Connect job.
 func (c *changeSite) serverOfRun(id string) string {
-	run, _ := c.state().Driver(id)
+	run, _ := c.fsm.State().Driver(id)
 	spec, err := c.servers.Complete(c.Context(), servers.Spec{Kind: fsm.ConnectServer, Name: "step",
 		By: admission.Submitter{User: c.owner}, Job: &servers.ConnectJob{Run: run}})
 	c.must(nil, err)

@@ -43,7 +43,7 @@ func TestHTTPSubmissionKeepsTheSitesJars(t *testing.T) {
 	storeSettings(t, m, map[string]string{appconf.JarsKey: "file:/site.jar"})
 	c := apiCaller{T: t, url: m.WebURL()}
 	id := apiResult[struct{ Driver string }](c, "POST /v1/drivers", apiSubmission("etl")).Driver
-	d, _ := m.state().Driver(id)
+	d, _ := m.fsm.State().Driver(id)
 	description, err := messages.DecodeDriverDescription(d.Description, javaser.DefaultLimits())
 	if err != nil {
 		t.Fatal(err)
@@ -110,7 +110,7 @@ func TestWorkerWithoutTheDriversShuffleServiceIsReported(t *testing.T) {
 	}{{enabled: "false"}, {enabled: "true", isReported: true}, {enabled: "true", runs: true}} {
 		storeSettings(t, m, map[string]string{"spark.shuffle.service.enabled": c.enabled})
 		worker.ShuffleService = c.runs
-		if err := m.propose(t.Context(), &fsm.RegisterWorker{Worker: worker}, nil); err != nil {
+		if err := m.quorum.Propose(t.Context(), &fsm.RegisterWorker{Worker: worker}, nil); err != nil {
 			t.Fatal(err)
 		}
 		if problem := m.settingsProblem(); strings.Contains(problem, worker.ID) != c.isReported {
@@ -123,7 +123,8 @@ func TestSecretOfAnEarlierVersionIsNotShown(t *testing.T) {
 	t.Parallel()
 	const name = "spark.redis.auth"
 	m := openOne(t)
-	if err := m.propose(t.Context(), &fsm.ChangeSettings{Set: map[string]string{name: "hunter2"}}, nil); err != nil {
+	setSecret := &fsm.ChangeSettings{Set: map[string]string{name: "hunter2"}}
+	if err := m.quorum.Propose(t.Context(), setSecret, nil); err != nil {
 		t.Fatal(err)
 	}
 	storeSettings(t, m, map[string]string{zoneKey: "UTC"})

@@ -97,7 +97,7 @@ func TestDivergenceWithoutAMajorityStopsNothing(t *testing.T) {
 		return strings.Contains(fmt.Sprint(leaderOf(t, masters).quorum.Masters().Masters), "no majority agrees")
 	})
 	for _, m := range masters {
-		if err := m.propose(t.Context(), &fsm.RecordAction{Action: "test"}, nil); err != nil {
+		if err := m.quorum.Propose(t.Context(), &fsm.RecordAction{Action: "test"}, nil); err != nil {
 			t.Errorf("%s: %v", m.cfg.ID, err)
 		}
 	}

@@ -32,12 +32,12 @@ func (m *Master) saveOldData(s *fsm.State) (path string, err error) {
 
 // prepareUpgrade implements quorum.Config.PrepareUpgrade.
 func (m *Master) prepareUpgrade(ctx context.Context) (notes []string, err error) {
-	if m.state().HasFormerDefaults() {
-		if err := users.CheckUpgrade(m.state(), m.cfg.Spark.Auth, now()); err != nil {
+	if m.fsm.State().HasFormerDefaults() {
+		if err := users.CheckUpgrade(m.fsm.State(), m.cfg.Spark.Auth, now()); err != nil {
 			return nil, err
 		}
 	}
-	notes, err = pinning.Cluster(replay.Without(ctx), m.state(), &m.cfg.Spark, now(), m.quorum.ProposeLocal)
+	notes, err = pinning.Cluster(replay.Without(ctx), m.fsm.State(), &m.cfg.Spark, now(), m.quorum.ProposeLocal)
 	for _, note := range notes {
 		m.log.Warn("existing work upgraded", "change", note)
 	}

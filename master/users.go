@@ -10,7 +10,7 @@ import (
 // settings are handed to the parts.
 func (m *Master) acceptUserSecrets() {
 	if m.cfg.Credentials != nil && m.cfg.Spark.Auth.Enabled() {
-		m.cfg.Spark.Auth.Managed = (&users.Keyring{State: m.state, Secrets: m.secrets()}).All
+		m.cfg.Spark.Auth.Managed = (&users.Keyring{State: lateReplica{m}.State, Secrets: m.secrets()}).All
 		m.cfg.Spark.Auth.AwaitManaged = m.awaitCaughtUp
 	}
 }

@@ -226,7 +226,7 @@ func TestUsersFileBesideManagedUsers(t *testing.T) {
 	_, err = admin.RemoveUser(t.Context(), &clusterpb.RemoveUserRequest{Name: "ana"})
 	g.wantErrorWith(err, "user ana still has applications or drivers")
 	g.must(admin.RemoveUser(t.Context(), &clusterpb.RemoveUserRequest{Name: "ana", Kill: true}))
-	if live := slices.Collect(g.state().Apps()); len(live) > 0 {
+	if live := slices.Collect(g.fsm.State().Apps()); len(live) > 0 {
 		t.Errorf("%d applications are live after the removal, want none", len(live))
 	}
 	driver := driverWithSecret(t, fromFile)

@@ -156,7 +156,7 @@ func TestFormTakesEffectOnceInABrowser(t *testing.T) {
 	wantRuns := func(want int) {
 		t.Helper()
 		p.WaitText("#schedule-runs", "Duration")
-		s.must(nil, s.readBarrier(t.Context()))
+		s.must(nil, s.quorum.ReadBarrier(t.Context()))
 		sc, _ := s.fsm.State().Schedule(fsm.ScheduleKey{Owner: "ana", Name: "nightly"})
 		if len(sc.Runs) != want {
 			t.Fatalf("the schedule has %d runs, want %d", len(sc.Runs), want)
