@@ -44,15 +44,17 @@ type FailedStart struct {
 	At          int64  `cbor:"6,keyasint,omitempty"` // ms since the epoch
 }
 
+// IsOn reports whether the start failed on this incarnation of a worker.
+func (f FailedStart) IsOn(w *Worker) bool {
+	return f.WorkerID == w.ID && f.Incarnation == w.Incarnation
+}
+
 // FailedToStartOn reports whether the application's last executor on this incarnation of a worker
 // failed to start.
 func (a *App) FailedToStartOn(w *Worker) bool { return failedOn(a.FailedOn, w) }
 
 func failedOn(failed []FailedStart, w *Worker) bool {
-	return slices.ContainsFunc(failed, func(f FailedStart) bool {
-		return f.WorkerID == w.ID &&
-			f.Incarnation == w.Incarnation
-	})
+	return slices.ContainsFunc(failed, func(f FailedStart) bool { return f.IsOn(w) })
 }
 
 // driverRetriesMS is how long a failed start of a driver counts towards its maximum number of

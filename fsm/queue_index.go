@@ -189,20 +189,21 @@ func userHoldingsKey(queue, user string) []byte {
 // deleted one.
 func (t *txn) indexQueuedWorker(old, w *Worker) {
 	if old != nil && old.State == WorkerAlive {
-		t.queues.capacity = t.queues.capacity.Plus(-1, old.capacity())
+		t.queues.capacity = t.queues.capacity.Plus(-1, old.Capacity())
 		if len(old.Reservations) > 0 {
 			t.queues.reserved.Delete([]byte(old.ID))
 		}
 	}
 	if w != nil && w.State == WorkerAlive {
-		t.queues.capacity = t.queues.capacity.Plus(1, w.capacity())
+		t.queues.capacity = t.queues.capacity.Plus(1, w.Capacity())
 		if len(w.Reservations) > 0 {
 			t.queues.reserved.Insert([]byte(w.ID), w)
 		}
 	}
 }
 
-func (w *Worker) capacity() Amount { return Amount{w.Cores, w.MemoryMB, len(w.Resources[gpu])} }
+// Capacity returns all cores, memory and GPUs of a worker, whether they are free or allocated.
+func (w *Worker) Capacity() Amount { return Amount{w.Cores, w.MemoryMB, len(w.Resources[gpu])} }
 
 // reindexQueues builds holdings and requests anew.
 func (t *txn) reindexQueues() {

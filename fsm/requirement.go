@@ -19,7 +19,7 @@ func (d *Driver) Requirements() []Requirement {
 	switch {
 	case d.Job != nil && len(d.Requires) == 0: // from a version before 0.9.0
 		return []Requirement{{Cores: 1, HeapMB: d.Job.TaskMemoryMB}}
-	case d.Server != nil && d.Server.Key.Kind == HistoryServer:
+	case d.Serves(HistoryServer):
 		return nil
 	}
 	return d.Requires

@@ -197,7 +197,7 @@ func pooledPart(s *fsm.State) *fsm.Standing {
 	var part fsm.Standing
 	for _, in := range s.Instances() {
 		if w, ok := s.Worker(in.Name); ok && w.State == fsm.WorkerAlive {
-			part.Capacity = part.Capacity.Plus(1, amountOf(wholeShape(w)))
+			part.Capacity = part.Capacity.Plus(1, w.Capacity())
 		}
 		for d := range s.DriversOn(in.Name) {
 			part.All = part.All.Plus(1, d.Holdings())

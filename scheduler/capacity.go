@@ -134,7 +134,7 @@ func (c *capacityView) absentCapacity() fsm.Amount {
 		c.absent = &fsm.Amount{}
 		for w := range c.state.Workers() {
 			if w.State != fsm.WorkerAlive && c.availabilityOf(w, "") == absent {
-				*c.absent = c.absent.Plus(1, amountOf(wholeShape(w)))
+				*c.absent = c.absent.Plus(1, w.Capacity())
 			}
 		}
 	}

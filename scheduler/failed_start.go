@@ -30,7 +30,7 @@ func timeOfDay(at int64) string {
 // the latest one. Attempts thus take turns, and find the only worker that has recovered.
 func lastFailureOn(d *fsm.Driver, w *fsm.Worker) int {
 	for i, f := range slices.Backward(d.FailedOn) {
-		if f.WorkerID == w.ID && f.Incarnation == w.Incarnation {
+		if f.IsOn(w) {
 			return i + 1
 		}
 	}

@@ -42,8 +42,6 @@ func wholeShape(w *fsm.Worker) *fsm.Shape {
 	return whole
 }
 
-func amountOf(n *fsm.Shape) fsm.Amount { return fsm.AmountOf(n.Cores, n.MemoryMB, n.Resources) }
-
 // feasibleWorkers remembers the searches for a shape, so that successive drivers do not each visit all workers.
 type feasibleWorkers struct {
 	lastMatch *fsm.Worker
