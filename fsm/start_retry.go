@@ -17,14 +17,19 @@ func (d *Driver) HasRun() bool { return d.Attempt-1 > d.Unstarted || d.Restarts 
 // countsUnstartedRuns maintains Driver.Unstarted.
 const countsUnstartedRuns behaviour = "runs without a process are counted"
 
+// FailedStartsWith returns the number of failed starts in a row, including the failure that c reports, and the time of
+// the first. A failure after the driver has run begins a new series.
+func (d *Driver) FailedStartsWith(c *DriverStateChanged) (failures int, since int64) {
+	if d.Retry == nil || c.Ran {
+		return 1, c.At
+	}
+	return d.Retry.Failures + 1, d.Retry.Since
+}
+
 // retryStart queues a driver whose start has failed.
 func (t *txn) retryStart(d *Driver, c *DriverStateChanged) {
-	retry := StartRetry{Since: c.At}
-	if d.Retry != nil && !c.Ran {
-		retry = *d.Retry
-	}
-	retry.Failures, retry.Next, retry.Reason = retry.Failures+1, c.RetryAt, clip(c.Exception)
-	retry.Started = false
+	failures, since := d.FailedStartsWith(c)
+	retry := StartRetry{Failures: failures, Since: since, Next: c.RetryAt, Reason: clip(c.Exception)}
 	d = t.recordFailedDriverStart(d, c)
 	d.Retry = &retry
 	t.relaunchDriver(d, c.Exception, c.At, c.Ran)

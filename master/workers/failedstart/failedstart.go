@@ -23,18 +23,17 @@ func PlanRetry(s *fsm.State, c *fsm.DriverStateChanged, r *clusterpb.DriverRepor
 		return
 	}
 	c.Ran = r.GetRestarts() > 0
-	proven := d.Supervise && (c.Ran || d.HasRun())
-	mayBeTransient := r.GetTransient() || r.GetWorkerFault() || r.GetNotFound() && hasSucceeded(s, d)
+	hasRun := c.Ran || d.HasRun()
+	proven := d.Supervise && hasRun
+	wasFoundBefore := r.GetNotFound() && hasSucceeded(s, d)
+	mayBeTransient := r.GetTransient() || r.GetWorkerFault() || wasFoundBefore
 	if !proven && !mayBeTransient {
 		return
 	}
 	if r.GetTransient() || !c.WorkerFault {
 		c.UserFault = true // so that the failure does not count against the worker
 	}
-	failures, since := 1, c.At
-	if d.Retry != nil && !c.Ran {
-		failures, since = d.Retry.Failures+1, d.Retry.Since
-	}
+	failures, since := d.FailedStartsWith(c)
 	failing := time.Duration(c.At-since) * time.Millisecond
 	if !proven && c.MaxRetries >= 0 && startretry.GivesUp(failures, failing) {
 		c.WorkerFault, c.UserFault = false, false
