@@ -71,7 +71,7 @@ func (s *Server) attachRest(
 		chunks = storedfiles.UploadChunks(r.Size)
 	}
 	for _, n := range chunks {
-		name := backup.StoredName(folder, fileOf(n))
+		name := backup.StoredName(folder, storedfiles.ChunkFile(n))
 		if contents.Has(name) {
 			continue
 		}

@@ -53,7 +53,7 @@ func (c *trio) expectHoldings(master string, want storedfiles.Holding) {
 func (c *trio) deleteChunk(n int) {
 	for _, need := range c.needs() {
 		folder, chunks, _ := c.servers[n].locate(need)
-		c.must(os.Remove(c.servers[n].store.path(folder, fileOf(chunks[1]))))
+		c.must(os.Remove(c.servers[n].store.path(folder, storedfiles.ChunkFile(chunks[1]))))
 	}
 }
 

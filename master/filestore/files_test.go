@@ -19,6 +19,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/internal/backup/storedfiles"
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/client/filestore"
 	"github.com/firesteel/firesteel/internal/config"
@@ -231,7 +232,7 @@ func TestMissingAndCorruptCopiesAreRepaired(t *testing.T) {
 	c.expectSizes(2, 0, 0, 2*maxChunk)
 
 	r, _ := c.servers[0].files.find(fileKey{upload, "", digest})
-	c.must(os.WriteFile(c.servers[0].store.path(r.Folder, fileOf(nil)), []byte("corrupt"), 0o600))
+	c.must(os.WriteFile(c.servers[0].store.path(r.Folder, storedfiles.ChunkFile(nil)), []byte("corrupt"), 0o600))
 	c.down[1].Store(true)
 	var read bytes.Buffer
 	c.must(c.client().ReadUpload(t.Context(), c.submit("", digest), digest, &read))

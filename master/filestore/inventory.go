@@ -45,7 +45,7 @@ func (s *Server) holding(ctx context.Context, need storedfiles.Need, verify bool
 	}
 	onDisk := s.store.names(folder)
 	holding := storedfiles.HoldingOf(chunks, func(n *clusterpb.ChunkName) bool {
-		if present := onDisk[fileOf(n)]; !present || !verify {
+		if present := onDisk[storedfiles.ChunkFile(n)]; !present || !verify {
 			return present
 		}
 		return s.checked.check(s.deps.MasterID, folder, n, func() bool {
@@ -131,7 +131,7 @@ type checkedChunks struct {
 
 // check reports whether a master has a chunk. It calls read unless that has succeeded before.
 func (c *checkedChunks) check(master, folder string, n *clusterpb.ChunkName, read func() bool) bool {
-	name := folder + "/" + fileOf(n)
+	name := folder + "/" + storedfiles.ChunkFile(n)
 	c.mu.Lock()
 	if c.byMaster == nil {
 		c.byMaster, c.used = map[string]map[string]bool{}, map[string]time.Time{}

@@ -73,7 +73,7 @@ func (s *Server) adopt(r record) error {
 	own, known := s.ended[r.Driver.Job.Folder]
 	isNewRemoval := r.Removed && !own.Removed
 	isNews := !known || isNewRemoval
-	if !isNews || expired(r.Driver, time.Now()) {
+	if !isNews || storedfiles.JobExpired(r.Driver, time.Now()) {
 		return nil
 	}
 	return s.keepRecord(r)

@@ -49,7 +49,7 @@ func (s *Server) recordEnds(ctx context.Context) {
 		_, all, _ := events.Next(ctx) // none when ctx has ended
 		for _, e := range all {
 			if d := e.Driver; d != nil && d.Workload() == fsm.WorkloadDetachedJob && d.Ended != 0 &&
-				!expired(d, time.Now()) {
+				!storedfiles.JobExpired(d, time.Now()) {
 				_ = s.remember(record{Driver: d}) // maintain tries again, and logs
 			}
 		}
@@ -60,7 +60,7 @@ func (s *Server) maintain(ctx context.Context, now time.Time) {
 	state := s.deps.State()
 	wanted := map[string]*fsm.Driver{} // by folder
 	for d := range state.CompletedDrivers() {
-		if d.Workload() == fsm.WorkloadDetachedJob && !expired(d, now) {
+		if d.Workload() == fsm.WorkloadDetachedJob && !storedfiles.JobExpired(d, now) {
 			if err := s.remember(record{Driver: d}); err != nil {
 				s.deps.Log.Warn("end of job not recorded", "driver", d.ID, "error", err)
 			}
@@ -102,7 +102,7 @@ func (s *Server) removeOthers(ctx context.Context, wanted map[string]*fsm.Driver
 	}
 	newest := s.deps.State()
 	for _, d := range slices.AppendSeq(slices.Collect(newest.Drivers()), newest.CompletedDrivers()) {
-		if d.Workload() == fsm.WorkloadDetachedJob && !expired(d, now) {
+		if d.Workload() == fsm.WorkloadDetachedJob && !storedfiles.JobExpired(d, now) {
 			old = slices.DeleteFunc(old, func(folder string) bool { return folder == d.Job.Folder })
 		}
 	}
@@ -116,13 +116,11 @@ func (s *Server) removeOthers(ctx context.Context, wanted map[string]*fsm.Driver
 	}
 }
 
-func expired(d *fsm.Driver, now time.Time) bool { return storedfiles.JobExpired(d, now) }
-
 // unexpired returns the records that are still to be kept, and forgets the others.
 func (s *Server) unexpired(now time.Time) []record {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.ended, func(_ string, r record) bool { return expired(r.Driver, now) })
+	maps.DeleteFunc(s.ended, func(_ string, r record) bool { return storedfiles.JobExpired(r.Driver, now) })
 	return slices.Collect(maps.Values(s.ended))
 }
 
@@ -151,7 +149,7 @@ func (s *Server) repair(ctx context.Context, job *fsm.DetachedJob) {
 			if !s.store.has(f.folder, n) {
 				_, _ = s.fetch(ctx, f.folder, n) // a failure shows below
 			}
-			info, err := os.Stat(s.store.path(f.folder, fileOf(n)))
+			info, err := os.Stat(s.store.path(f.folder, storedfiles.ChunkFile(n)))
 			if err != nil {
 				return // until the next time
 			}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/fsmtest"
+	"github.com/firesteel/firesteel/internal/backup/storedfiles"
 	"github.com/firesteel/firesteel/raftnode"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
@@ -61,7 +62,8 @@ func TestChunksThatCannotBeKept(t *testing.T) {
 	}
 	chunk := &clusterpb.ChunkCopy{Folder: "f", Data: []byte("data")}
 	expect("stored", s.replicate(t.Context(), chunk), codes.OK)
-	expect("overwritten", os.WriteFile(s.store.path("f", fileOf(nil)), []byte("dada1234"), 0o600), codes.OK)
+	chunkPath := s.store.path("f", storedfiles.ChunkFile(nil))
+	expect("overwritten", os.WriteFile(chunkPath, []byte("dada1234"), 0o600), codes.OK)
 	_, err := s.fetch(t.Context(), "f", nil)
 	expect("damaged", err, codes.DataLoss)
 	s.store.minFree = 1 << 62

@@ -119,7 +119,7 @@ func (s *Server) copyFile(ctx context.Context, need storedfiles.Need, l *locator
 	if err != nil {
 		return err
 	}
-	return s.copyChunks(ctx, r.Folder, storedfiles.UploadChunks(r.Size))
+	return s.repairFile(ctx, r)
 }
 
 func (s *Server) copyChunks(ctx context.Context, folder string, chunks []*clusterpb.ChunkName) error {

@@ -306,7 +306,7 @@ func (s *Server) findOwn(ctx context.Context, id string) (record, error) {
 		return record{}, err
 	}
 	r, ok := s.find(id)
-	if !ok || expired(r.Driver, time.Now()) {
+	if !ok || storedfiles.JobExpired(r.Driver, time.Now()) {
 		return record{}, status.Errorf(codes.NotFound, "detached job %.100s not found; jobs are retained for a week "+
 			"after they complete (see clusterctl driver list)", id)
 	}
@@ -322,7 +322,8 @@ func (s *Server) findShared(ctx context.Context, id string, denied error) (recor
 		return record{}, false
 	}
 	r, ok := s.find(id)
-	return r, ok && !expired(r.Driver, time.Now()) && access.IsReader(ctx, access.ReadersOfDriver(r.Driver))
+	isRetained := ok && !storedfiles.JobExpired(r.Driver, time.Now())
+	return r, isRetained && access.IsReader(ctx, access.ReadersOfDriver(r.Driver))
 }
 
 func (s *Server) driverOf(run *clusterpb.RunCredential) (*fsm.Driver, error) {

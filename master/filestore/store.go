@@ -65,24 +65,23 @@ func (s store) folders() (all []string) {
 	return all
 }
 
-func fileOf(n *clusterpb.ChunkName) string { return storedfiles.ChunkFile(n) }
-
 func (s store) has(folder string, n *clusterpb.ChunkName) bool {
-	_, err := os.Stat(s.path(folder, fileOf(n)))
+	_, err := os.Stat(s.path(folder, storedfiles.ChunkFile(n)))
 	return err == nil
 }
 
 // put stores a chunk with its checksum. One that is there stays as it is.
 func (s store) put(c *clusterpb.ChunkCopy) error {
+	file := storedfiles.ChunkFile(c.GetName())
 	if s.has(c.GetFolder(), c.GetName()) {
 		// A folder that the state does not refer to is removed by its age, which a restore must reset.
 		_ = os.Chtimes(s.path(c.GetFolder(), ""), time.Time{}, time.Now())
-		return chunkStatus(s.syncNames(c.GetFolder(), fileOf(c.GetName()))) // its writer may not have finished
+		return chunkStatus(s.syncNames(c.GetFolder(), file)) // its writer may not have finished
 	}
 	if err := s.checkSpace(c.GetFolder()); err != nil {
 		return err
 	}
-	return chunkStatus(s.write(c.GetFolder(), fileOf(c.GetName()), storedfiles.WithChecksum(c.GetData())))
+	return chunkStatus(s.write(c.GetFolder(), file, storedfiles.WithChecksum(c.GetData())))
 }
 
 func chunkStatus(err error) error {
@@ -112,7 +111,7 @@ func (s store) checkSpace(folder string) error {
 
 // get returns a chunk. One that is damaged is removed.
 func (s store) get(folder string, n *clusterpb.ChunkName) ([]byte, error) {
-	path := s.path(folder, fileOf(n))
+	path := s.path(folder, storedfiles.ChunkFile(n))
 	data, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, status.Errorf(codes.Unavailable, "read a job file: %v", err)
