@@ -43,15 +43,24 @@ func (h *host) path(elements ...string) string {
 	return filepath.Join(h.root, filepath.Join(elements...))
 }
 
+// readMounts returns the host's mounts, with the spaces in their mount points unescaped.
+func readMounts() ([]*procfs.MountInfo, error) {
+	mounts, err := procfs.GetMounts()
+	for _, m := range mounts {
+		m.MountPoint = strings.ReplaceAll(m.MountPoint, `\040`, " ")
+	}
+	return mounts, err
+}
+
 func mountPoint(path string) (string, error) {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil {
 		return "", err
 	}
-	mounts, err := procfs.GetMounts()
+	mounts, err := readMounts()
 	deepest := "/"
 	for _, m := range mounts {
-		point := strings.ReplaceAll(m.MountPoint, `\040`, " ")
+		point := m.MountPoint
 		if strings.HasPrefix(path+"/", point+"/") && len(point) > len(deepest) {
 			deepest = point
 		}
@@ -60,9 +69,9 @@ func mountPoint(path string) (string, error) {
 }
 
 func fileSystem(point string) (kind string) {
-	mounts, _ := procfs.GetMounts() // mountPoint reports an error
+	mounts, _ := readMounts() // mountPoint reports an error
 	for _, m := range mounts {
-		if strings.ReplaceAll(m.MountPoint, `\040`, " ") == point {
+		if m.MountPoint == point {
 			kind = m.FSType // a later mount covers an earlier one
 		}
 	}
