@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
@@ -207,6 +208,26 @@ func (r *driverRun) makeDir() error {
 	return errors.Join(os.Chmod(claimed, 0o700), r.prep.runAs.Give(claimed))
 }
 
+// discardDownloads removes all but the logs from a directory in which no application has run. Every attempt during a
+// long outage would otherwise leave a copy of the driver's files.
+func (r *driverRun) discardDownloads() {
+	if !r.dirUnused || r.prep.dir == "" {
+		return
+	}
+	err := r.prep.runAs.Do(func() error {
+		entries, err := os.ReadDir(r.prep.dir)
+		for _, e := range entries {
+			if isLog := strings.HasPrefix(e.Name(), "stdout") || strings.HasPrefix(e.Name(), "stderr"); !isLog {
+				err = errors.Join(err, os.RemoveAll(filepath.Join(r.prep.dir, e.Name())))
+			}
+		}
+		return err
+	})
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		r.log.Warn("files of process not removed", "error", err)
+	}
+}
+
 // supervise runs the driver's process. A supervised driver is restarted until it exits with 0 or
 // has to end.
 func (r *driverRun) supervise(runOnce func() (code int, err error)) (code int, err error) {
@@ -272,6 +293,27 @@ func (r *driverRun) runProcess(line CommandLine) (code int, err error) {
 	}
 	r.log.Info("driver started", "pid", p.PID(), "dir", dir)
 	return r.await(p, dir), nil
+}
+
+// verifyPreparation returns an error if something that the next process needs has gone since the steps have run.
+func (r *driverRun) verifyPreparation() error {
+	p := r.prep
+	if err := p.verifyInstallation(); err != nil {
+		return err
+	}
+	if p.kind&storageUsers != 0 {
+		if err := checkStorage(p); err != nil {
+			return err
+		}
+	}
+	if p.userJar == "" {
+		return nil
+	}
+	err := p.runAs.Do(func() error { _, err := os.Lstat(p.userJar); return err })
+	if errors.Is(err, fs.ErrNotExist) {
+		return starterror.Mark(fmt.Errorf("application file %s was deleted", p.userJar))
+	}
+	return nil
 }
 
 // await returns the exit code of a started or adopted process, which it stops if the driver has to end.

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
-	"strings"
 	"syscall"
 
 	"github.com/firesteel/firesteel/internal/storage"
@@ -107,45 +105,4 @@ func (p *preparation) startError(err error) error {
 		return cmp.Or(checkStorage(p), err)
 	}
 	return err
-}
-
-// verifyPreparation returns an error if something that the next process needs has gone since the steps have run.
-func (r *driverRun) verifyPreparation() error {
-	p := r.prep
-	if err := p.verifyInstallation(); err != nil {
-		return err
-	}
-	if p.kind&storageUsers != 0 {
-		if err := checkStorage(p); err != nil {
-			return err
-		}
-	}
-	if p.userJar == "" {
-		return nil
-	}
-	err := p.runAs.Do(func() error { _, err := os.Lstat(p.userJar); return err })
-	if errors.Is(err, fs.ErrNotExist) {
-		return starterror.Mark(fmt.Errorf("application file %s was deleted", p.userJar))
-	}
-	return nil
-}
-
-// discardDownloads removes all but the logs from a directory in which no application has run. Every attempt during a
-// long outage would otherwise leave a copy of the driver's files.
-func (r *driverRun) discardDownloads() {
-	if !r.dirUnused || r.prep.dir == "" {
-		return
-	}
-	err := r.prep.runAs.Do(func() error {
-		entries, err := os.ReadDir(r.prep.dir)
-		for _, e := range entries {
-			if isLog := strings.HasPrefix(e.Name(), "stdout") || strings.HasPrefix(e.Name(), "stderr"); !isLog {
-				err = errors.Join(err, os.RemoveAll(filepath.Join(r.prep.dir, e.Name())))
-			}
-		}
-		return err
-	})
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		r.log.Warn("files of process not removed", "error", err)
-	}
 }
