@@ -1,6 +1,9 @@
 package convert
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/wire"
@@ -117,4 +120,16 @@ func FromProtoAddress(a *clusterpb.SparkAddress) wire.Address {
 // ToProtoAddress is the reverse of FromProtoAddress.
 func ToProtoAddress(a wire.Address) *clusterpb.SparkAddress {
 	return &clusterpb.SparkAddress{Host: a.Host, Port: int32(a.Port)}
+}
+
+// FromProtoAmounts returns the custom resources of a request, sorted by name. It omits amounts of zero, and does not
+// validate the others.
+func FromProtoAmounts(amounts map[string]int32) []fsm.ResourceAmount {
+	var out []fsm.ResourceAmount
+	for _, name := range slices.Sorted(maps.Keys(amounts)) {
+		if amount := int(amounts[name]); amount != 0 {
+			out = append(out, fsm.ResourceAmount{Name: name, Amount: amount})
+		}
+	}
+	return out
 }

@@ -1,10 +1,8 @@
 package filestore
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/convert"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -17,12 +15,8 @@ const maxTaskResources = 64
 func requirementsOf(r *clusterpb.SubmitJobRequest) ([]fsm.Requirement, error) {
 	task := fsm.Requirement{Cores: int(r.GetTaskCores()), HeapMB: int(r.GetTaskMemoryMb())}
 	isValid := task.Cores >= 0 && len(r.GetTaskResources()) <= maxTaskResources
-	for _, name := range slices.Sorted(maps.Keys(r.GetTaskResources())) {
-		amount := int(r.GetTaskResources()[name])
+	for name, amount := range r.GetTaskResources() {
 		isValid = isValid && amount >= 0 && len(name) <= maxID
-		if amount > 0 {
-			task.Resources = append(task.Resources, fsm.ResourceAmount{Name: name, Amount: amount})
-		}
 	}
 	switch {
 	case !isValid:
@@ -31,5 +25,6 @@ func requirementsOf(r *clusterpb.SubmitJobRequest) ([]fsm.Requirement, error) {
 	case task.Cores == 0:
 		return nil, nil
 	}
+	task.Resources = convert.FromProtoAmounts(r.GetTaskResources())
 	return []fsm.Requirement{task}, nil
 }

@@ -5,14 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
-	"slices"
 	"strconv"
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/internal/convert"
 	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/releases"
@@ -116,10 +115,6 @@ func profileOf(r *clusterpb.RegisterApplication) fsm.Profile {
 	if p.MemoryMB == 0 {
 		p.MemoryMB = defaultMemory
 	}
-	for _, name := range slices.Sorted(maps.Keys(r.GetResources())) {
-		if n := int(r.GetResources()[name]); n != 0 {
-			p.Resources = append(p.Resources, fsm.ResourceAmount{Name: name, Amount: n})
-		}
-	}
+	p.Resources = convert.FromProtoAmounts(r.GetResources())
 	return p
 }
