@@ -57,7 +57,7 @@ func (c *capacityView) availabilityOf(w *fsm.Worker, build string) availability 
 		return gone
 	case c.closed[w.ID]:
 		return closing
-	case isBroken || ObstacleOf(w, c.at) != NoObstacle || c.isExcluded(w):
+	case isBroken || ObstacleOf(w, c.at) != NoObstacle || c.isExcluded(w.ID):
 		return obstructed
 	}
 	return usable
@@ -68,7 +68,9 @@ func (c *capacityView) getsWork(w *fsm.Worker) bool {
 	return slices.ContainsFunc(w.Releases, func(build string) bool { return c.availabilityOf(w, build) == usable })
 }
 
-func (c *capacityView) isExcluded(w *fsm.Worker) bool { return c.exclude != nil && c.exclude(w.ID) }
+func (c *capacityView) isExcluded(workerID string) bool {
+	return c.exclude != nil && c.exclude(workerID)
+}
 
 // poolAvailability returns the availability of the workers that a pool has yet to deliver. One late instance makes all
 // of them uncertain, or else each new request would prolong the wait for a provider that delivers nothing.

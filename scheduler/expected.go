@@ -23,14 +23,13 @@ func (f forecast) withExpectedWorkers(s *fsm.State) (forecast, *fsm.State) {
 		return f, s
 	}
 	s, isExpected := withArrivals(s, coming)
-	isExcluded := func(id string) bool { return f.exclude != nil && f.exclude(id) }
-	in := Input{At: f.at, Exclude: func(id string) bool { return !isExpected[id] && isExcluded(id) }}
+	in := Input{At: f.at, Exclude: func(id string) bool { return !isExpected[id] && c.isExcluded(id) }}
 	planned := planWithPools(s, f.settings, in, usableCores(s)).Plan
 	planned.Drivers = slices.DeleteFunc(planned.Drivers,
 		func(p fsm.DriverPlacement) bool { return !isExpected[p.WorkerID] })
 	planned.Executors = slices.DeleteFunc(planned.Executors,
 		func(p fsm.ExecutorPlacement) bool { return !isExpected[p.WorkerID] })
-	exclude := func(id string) bool { return isExpected[id] || isExcluded(id) }
+	exclude := func(id string) bool { return isExpected[id] || c.isExcluded(id) }
 	return forecast{f.settings, f.at, exclude}, s.Assume(&planned)
 }
 

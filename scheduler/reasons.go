@@ -59,7 +59,7 @@ func (e *explainer) workersFor(n *fsm.Shape) fit {
 			continue
 		}
 		free := unreservedOn(w)
-		if holds := free.holds(n, n.Cores); !e.closed[w.ID] && !e.isExcluded(w) {
+		if holds := free.holds(n, n.Cores); !e.closed[w.ID] && !e.isExcluded(w.ID) {
 			u.free = u.free || holds
 			if free.memory += w.MemoryBorrowedMB(); !holds && free.holds(n, n.Cores) {
 				lender = w
