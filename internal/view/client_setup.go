@@ -71,7 +71,7 @@ func (r *Reader) connectSetup(gateway, user string, secured bool) SetupStep {
 	case gateway == "":
 		step.Note = "This master has no Spark Connect gateway. An administrator can enable it with --connect-port."
 		return step
-	case releases.CompareVersions(version, "4.0") < 0:
+	case releases.CompareVersions(version, releases.OldestWithConnect) < 0:
 		step.Note = "Spark Connect needs an ALIVE Firesteel worker with Spark 4.0 or later, and there is none."
 		return step
 	}

@@ -18,10 +18,8 @@ import (
 	"github.com/firesteel/firesteel/master/submission/admission"
 	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/scheduler"
+	"github.com/firesteel/firesteel/spark/releases"
 )
-
-// oldestServerSpark is the first version that has a Spark Connect server.
-const oldestServerSpark = "4.0"
 
 // trial is a master that has been restarted with the settings of a state. It cannot commit anything.
 type trial struct {
@@ -135,11 +133,11 @@ func (t *trial) serverOf(ctx context.Context, resolved map[string]string) (_ *fs
 	if q.Admission.Catalog, err = t.submission.Catalog(ctx, by, properties); err != nil {
 		return nil, err
 	}
-	if q.Release, err = submission.PinnedRelease(t.state, properties, oldestServerSpark); err != nil {
+	if q.Release, err = submission.PinnedRelease(t.state, properties, releases.OldestWithConnect); err != nil {
 		return nil, err
 	}
 	if q.Release == "" {
-		q.Release, _ = submission.ServerRelease(t.state, "", oldestServerSpark) // no setting causes its error
+		q.Release, _ = submission.ServerRelease(t.state, "", releases.OldestWithConnect) // no setting causes its error
 	}
 	_, err = t.submission.SubmitServer(ctx, q)
 	return t.proposed, err

@@ -6,6 +6,9 @@ import (
 	"strings"
 )
 
+// OldestWithConnect is the first Spark version that includes a Spark Connect server.
+const OldestWithConnect = "4.0"
+
 // CompareVersions orders Spark versions: numbers by value, and "4.4.0-SNAPSHOT" (or any suffix)
 // before "4.4.0".
 func CompareVersions(a, b string) int {

@@ -19,6 +19,7 @@ import (
 	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/internal/teamcatalog"
 	"github.com/firesteel/firesteel/master/submission/admission"
+	"github.com/firesteel/firesteel/spark/releases"
 )
 
 // DefaultName is the name of a server whose client gives none.
@@ -99,7 +100,7 @@ type kind struct {
 var kinds = map[fsm.ServerKind]kind{
 	fsm.HistoryServer: {title: "History Server", oldestSpark: "3.4"},
 	// Spark 3 does not ship the server, and cannot check a token.
-	fsm.ConnectServer: {title: "Spark Connect server", oldestSpark: "4.0"},
+	fsm.ConnectServer: {title: "Spark Connect server", oldestSpark: releases.OldestWithConnect},
 }
 
 // defaultIdle is the idle timeout of servers other than Connect servers.
