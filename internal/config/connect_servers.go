@@ -28,8 +28,10 @@ const (
 	keyConnectAutoPeriod = "spark.firesteel.connect.autoWarm.period"
 	keyConnectIdle       = "spark.firesteel.connect.idleTimeout"
 	keyConnectMaxPerUser = "spark.firesteel.connect.maxServersPerUser"
-	connectDefaultPrefix = "spark.firesteel.connect.default."
 )
+
+// ConnectDefaultPrefix precedes the name of a property in a setting that applies only to Spark Connect servers.
+const ConnectDefaultPrefix = "spark.firesteel.connect.default."
 
 // MaxConnectWarm is the maximum of ConnectServers.Warm.
 const MaxConnectWarm = 100
@@ -61,7 +63,7 @@ func (r *reader) connectServers(flags MasterFlags) ConnectServers {
 		r.refuse(name, strconv.Itoa(c.Warm), "The value should be between 0 and "+strconv.Itoa(MaxConnectWarm)+".")
 	}
 	for _, key := range r.conf.Keys() {
-		property, ok := strings.CutPrefix(key, connectDefaultPrefix)
+		property, ok := strings.CutPrefix(key, ConnectDefaultPrefix)
 		if !ok {
 			continue
 		}

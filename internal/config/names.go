@@ -19,7 +19,7 @@ const ownPrefix = "spark.firesteel."
 var furtherNames = []string{
 	appconf.IdempotencyKey, "spark.firesteel.token", // of programs, see docs/user-guide/submission.md
 	appconf.QueueKey, appconf.PriorityKey, appconf.LabelsKey, appconf.DroppedEnvKey,
-	"spark.firesteel.driverEnv.<name>", connectDefaultPrefix + "<property>",
+	"spark.firesteel.driverEnv.<name>", ConnectDefaultPrefix + "<property>",
 	appconf.PythonRequirementsKey, "spark.firesteel.python.requirements.secret.<name>",
 	appconf.PythonVersionKey, appconf.PythonResolvedKey, appconf.PythonProjectKey,
 	"spark.firesteel.python.project.path", "spark.firesteel.python.project.scriptDir",

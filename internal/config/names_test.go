@@ -89,7 +89,7 @@ func TestApplicationPropertiesStopNoDaemon(t *testing.T) {
 	readKeys := append(allKeys(master.read.all()), allKeys(worker.read.all())...)
 	for _, key := range regexp.MustCompile(`\bspark\.[\w.]*\w`).FindAllString(text, -1) {
 		group := slices.ContainsFunc(ownNames(), func(name string) bool { return strings.HasPrefix(name, key+".") })
-		read := slices.Contains(readKeys, key) || strings.HasPrefix(key, connectDefaultPrefix)
+		read := slices.Contains(readKeys, key) || strings.HasPrefix(key, ConnectDefaultPrefix)
 		if !read && !group && !daemonGroup.MatchString(key) {
 			shared.WriteString(key + " 1\n")
 		}

@@ -58,7 +58,7 @@ type Scope struct {
 
 // ScopeOf returns the scope of a property.
 func ScopeOf(name string) Scope {
-	if property, forServers := strings.CutPrefix(name, connectDefaultPrefix); forServers {
+	if property, forServers := strings.CutPrefix(name, ConnectDefaultPrefix); forServers {
 		return Scope{Drivers: appconf.IsSiteDefault(property, "")}
 	}
 	daemons := daemonsByKey()[name]
@@ -166,7 +166,7 @@ func checkApplicable(name, value string) error {
 // whyNotStored explains a property that has no scope.
 func whyNotStored(name string) string {
 	const ofHost = "it belongs to a host, so keep it in the host's spark-defaults.conf"
-	if property, forServers := strings.CutPrefix(name, connectDefaultPrefix); forServers {
+	if property, forServers := strings.CutPrefix(name, ConnectDefaultPrefix); forServers {
 		return property + " is not a default that Spark Connect servers can have"
 	}
 	switch isOfDaemons := daemonsByKey()[name] != (Scope{}); {

@@ -95,7 +95,7 @@ func (s *SiteDefaults) add(path string, isSecret func(key, value string) bool, s
 			s.withheld = append(s.withheld, Ignored{key, "not passed to applications, because it may be a secret and " +
 				"not all accounts can read " + path + "; to share it with all users, move it to a " +
 				"spark-defaults.conf that they can read, or only for Spark Connect servers set " +
-				connectDefaultPrefix + key + " in the master's properties file"})
+				ConnectDefaultPrefix + key + " in the master's properties file"})
 		case s.Properties == nil:
 			s.Properties = map[string]string{key: value}
 		default:

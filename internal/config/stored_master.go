@@ -10,7 +10,7 @@ import (
 func storedForDrivers(stored map[string]string) (drivers, servers map[string]string) {
 	drivers, servers = map[string]string{}, map[string]string{}
 	for name, value := range stored {
-		if property, forServers := strings.CutPrefix(name, connectDefaultPrefix); forServers {
+		if property, forServers := strings.CutPrefix(name, ConnectDefaultPrefix); forServers {
 			servers[property] = value
 		} else if ScopeOf(name).Drivers {
 			drivers[name] = value
@@ -47,7 +47,7 @@ func (m *Master) ServerDefaults(stored map[string]string) map[string]string {
 
 // Overrides reports whether this host has its own value of a stored setting that masters apply.
 func (m *Master) Overrides(name string) bool {
-	if ScopeOf(name).Masters || strings.HasPrefix(name, connectDefaultPrefix) {
+	if ScopeOf(name).Masters || strings.HasPrefix(name, ConnectDefaultPrefix) {
 		return m.Conf != nil && m.Conf.SetByHost(name)
 	}
 	_, inFile := m.Site.Properties[name]
@@ -111,7 +111,7 @@ func (m *Master) WorkDigest(stored map[string]string) string {
 	for _, s := range m.SettingsWith(stored) {
 		_, isPassed := drivers[s.Name]
 		scope := ScopeOf(s.Name)
-		isPrivate := scope.Drivers && !scope.Masters && !isPassed && !strings.HasPrefix(s.Name, connectDefaultPrefix)
+		isPrivate := scope.Drivers && !scope.Masters && !isPassed && !strings.HasPrefix(s.Name, ConnectDefaultPrefix)
 		if affectsWork(s.Name) && !isPrivate {
 			values[s.Name] = s.Value
 		}

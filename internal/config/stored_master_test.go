@@ -16,9 +16,9 @@ func TestPrecedenceOfDefaultsForDriversAndServers(t *testing.T) {
 	// Each source sets one property fewer than the one below it.
 	const a, b, c, d, onlyFile = "spark.sql.a", "spark.sql.b", "spark.sql.c", "spark.sql.d", "spark.sql.e"
 	stored := map[string]string{a: "stored", b: "stored", c: "stored", d: "stored", coresKey: "7",
-		connectDefaultPrefix + c: "stored for servers", connectDefaultPrefix + d: "stored for servers"}
+		ConnectDefaultPrefix + c: "stored for servers", ConnectDefaultPrefix + d: "stored for servers"}
 	own := []string{b + " file", c + " file", d + " file", onlyFile + " file",
-		connectDefaultPrefix + d + " file for servers"}
+		ConnectDefaultPrefix + d + " file for servers"}
 	env, dir := hostWith(t, strings.Join(own, "\n"), "", stored)
 	m := siteOf(t, MasterFlags{DataDir: dir}, env)
 	check := func(name string, got, want map[string]string) {
@@ -35,8 +35,8 @@ func TestPrecedenceOfDefaultsForDriversAndServers(t *testing.T) {
 		map[string]string{c: "stored for servers", d: "file for servers"})
 	check("ServerDefaults", m.ServerDefaults(stored),
 		map[string]string{a: "stored", b: "file", c: "stored for servers", d: "file for servers", onlyFile: "file"})
-	for name, want := range map[string]bool{a: false, b: true, coresKey: false, connectDefaultPrefix + c: false,
-		connectDefaultPrefix + d: true} {
+	for name, want := range map[string]bool{a: false, b: true, coresKey: false, ConnectDefaultPrefix + c: false,
+		ConnectDefaultPrefix + d: true} {
 		if got := m.Overrides(name); got != want {
 			t.Errorf("Overrides(%s) = %t, want %t", name, got, want)
 		}

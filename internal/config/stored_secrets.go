@@ -19,7 +19,7 @@ var variableReference = regexp.MustCompile(`\$\{env([:.])\w+\}`)
 // checkSecrets returns an error for a secret, and for a reference that the reader of a property would not expand.
 // Earlier versions have stored such values, so they are still applied.
 func checkSecrets(name, value string) error {
-	property := strings.TrimPrefix(name, connectDefaultPrefix)
+	property := strings.TrimPrefix(name, ConnectDefaultPrefix)
 	if redact.IsSecret(property, value) {
 		return fmt.Errorf("%s cannot be stored: it seems to be a secret; %s", name, adviceForSecret(property))
 	}

@@ -62,7 +62,7 @@ func TestAdviceForSecretsAndReferences(t *testing.T) {
 		{name: "spark.es.net.http.auth.pass"},
 		{name: "spark.redis.auth"},
 	} {
-		for _, name := range []string{c.name, connectDefaultPrefix + c.name} {
+		for _, name := range []string{c.name, ConnectDefaultPrefix + c.name} {
 			for _, given := range []string{"hunter2", hadoop, spark} {
 				if given == c.want {
 					continue
@@ -125,7 +125,7 @@ func TestOnlyPropertiesOfApplicationsAreAdvisedForSubmissions(t *testing.T) {
 	for name, want := range map[string]bool{
 		"spark.app.name": true, "spark.master": true, "spark.ssl.ui.enabled": true, "spark.firesteel.jobDir": true,
 		restFilterPrefix + "secretKey": false, "spark.connect.grpc.binding.port": false,
-		connectDefaultPrefix + "spark.master": false, "spark.worker.unknown": false, "spark.history.ui.port": false,
+		ConnectDefaultPrefix + "spark.master": false, "spark.worker.unknown": false, "spark.history.ui.port": false,
 	} {
 		if err := CheckStored(name, "x"); err == nil || strings.Contains(err.Error(), "in the submissions") != want {
 			t.Errorf("CheckStored(%s) = %v, want advice for submissions: %t", name, err, want)
@@ -164,7 +164,7 @@ func TestValuesOfEarlierVersionsApplyAndAreReported(t *testing.T) {
 	t.Parallel()
 	stored := map[string]string{
 		"spark.redis.auth": "hunter2", "spark.sql.catalog.a.url": "jdbc:oracle:thin:scott/hunter2@db",
-		connectDefaultPrefix + "spark.es.net.http.auth.pass": "hunter2", "spark.master.ui.title": "pass=hunter2",
+		ConnectDefaultPrefix + "spark.es.net.http.auth.pass": "hunter2", "spark.master.ui.title": "pass=hunter2",
 		"spark.hadoop.fs.s3a.secret.key": "${env:KEY}", "spark.executorEnv.DB_PASSWORD": "${env.KEY}",
 	}
 	env, dir := hostWith(t, "", "", stored)
@@ -172,7 +172,7 @@ func TestValuesOfEarlierVersionsApplyAndAreReported(t *testing.T) {
 	got := m.ServerDefaults(stored)
 	got["spark.master.ui.title"] = m.UITitle
 	for name, value := range stored {
-		if has := got[strings.TrimPrefix(name, connectDefaultPrefix)]; has != value {
+		if has := got[strings.TrimPrefix(name, ConnectDefaultPrefix)]; has != value {
 			t.Errorf("%s = %q, want %q", name, has, value)
 		}
 	}

@@ -170,7 +170,7 @@ func TestWorkDigest(t *testing.T) {
 		zoneKey + " Asia/Tokyo": false, coresKey + " 7": false, "spark.firesteel.ui.hosts m2": false,
 		appconf.WorkerRunAsKey + " nobody": false, "spark.local.dir /a": false, zoneKey + " UTC": true,
 		coresKey + " 8":                true,
-		"spark.sql.ansi.enabled false": true, "spark.admin.acls ana": true, connectDefaultPrefix + "spark.a b": true,
+		"spark.sql.ansi.enabled false": true, "spark.admin.acls ana": true, ConnectDefaultPrefix + "spark.a b": true,
 	} {
 		if got := digest(own, "") != digest("", ""); got != differs {
 			t.Errorf("a master with %q differs: %t, want %t", own, got, differs)

@@ -6,7 +6,6 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
-	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/files/schedulefile"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/job/jobconf"
@@ -29,8 +28,7 @@ type work struct {
 
 // needsServer reports whether the work starts a Spark Connect server.
 func (w work) needsServer() bool {
-	_, isJob := w.Properties[appconf.ConnectClientKey]
-	return w.Server || isJob
+	return w.Server || w.IsConnectJob()
 }
 
 // workOf returns the schedules, the live drivers that depend on later settings, and the next submission and notebook of

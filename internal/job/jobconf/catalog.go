@@ -78,7 +78,7 @@ func GetsDefault(properties map[string]string) bool {
 
 // deciding returns the properties of work that can decide its catalog.
 func (w Work) deciding() map[string]string {
-	if w.isConnectJob() { // its server decides, which lacks the settings of sessions
+	if w.IsConnectJob() { // its server decides, which lacks the settings of sessions
 		return withJavaOptions(appconf.ServerSettings(w.Properties))
 	}
 	return withJavaOptions(w.Properties)
@@ -193,7 +193,7 @@ func SelectsDatabase(key string) bool {
 
 // DefaultPrefix returns the prefix of the settings of a team catalog that are site defaults for this work.
 func (w Work) DefaultPrefix() string {
-	if w.Server || w.isConnectJob() {
+	if w.Server || w.IsConnectJob() {
 		return teamcatalog.ServerDefaultPrefix
 	}
 	return teamcatalog.DriverDefaultPrefix

@@ -147,7 +147,8 @@ func (w Work) source() Source {
 	return FromSubmission
 }
 
-func (w Work) isConnectJob() bool {
+// IsConnectJob reports whether the work runs as a client of a Spark Connect server.
+func (w Work) IsConnectJob() bool {
 	_, isJob := w.Properties[appconf.ConnectClientKey]
 	return isJob && !w.Server
 }
@@ -158,7 +159,7 @@ func (site Site) defaultsFor(s *fsm.State, w Work) (properties map[string]string
 	if master == nil {
 		master = &config.Master{}
 	}
-	if w.Server || w.isConnectJob() {
+	if w.Server || w.IsConnectJob() {
 		return master.ServerDefaults(site.Stored), true
 	}
 	apply, withFiles := w.Properties[SubmitTimeKey] == "", filesForDrivers(s, master)

@@ -116,8 +116,7 @@ var quoted = regexp.MustCompile(`^("[^"]*"|'[^']*')$`)
 // Warnings returns a warning for each property that Spark accepts, but probably does not read as it is meant.
 func Warnings(set map[string]string) (warnings []string) {
 	for _, key := range slices.Sorted(maps.Keys(set)) {
-		const forServers = "spark.firesteel.connect.default."
-		property := strings.TrimPrefix(key, forServers)
+		property := strings.TrimPrefix(key, config.ConnectDefaultPrefix)
 		if name, isNear := appconf.NearMiss(property); isNear {
 			warnings = append(warnings, fmt.Sprintf("unknown property %s, which Spark ignores: did you mean %s?", key,
 				strings.TrimSuffix(key, property)+name))
