@@ -147,8 +147,10 @@ func (a *admission) isSafe(w *fsm.Worker, own availability) bool {
 		}
 		mayWait := own == 0 || horizon < own
 		for _, d := range remaining {
-			isOwn := d == added || d.Workload() == fsm.WorkloadConnectJob && d.Client.ServerID == added.ID
-			if !(isOwn && mayWait) && !slices.Contains(a.deadlocked[horizon], d) {
+			isClient := d != added && d.Workload() == fsm.WorkloadConnectJob && d.Client.ServerID == added.ID
+			isOwn := d == added || isClient
+			isTolerated := isOwn && mayWait
+			if !isTolerated && !slices.Contains(a.deadlocked[horizon], d) {
 				return false
 			}
 		}

@@ -38,7 +38,11 @@ func closedWorkers(s *fsm.State) map[string]bool {
 func (c *capacityView) strandedApps() (apps map[uint64]bool, workers map[string]bool) {
 	s := c.state
 	canGrow := func(p *fsm.Pool) bool {
-		return c.poolAvailability(p) == expected && (len(c.supplyOf(p).starting) > 0 || c.canAdd(p))
+		if c.poolAvailability(p) != expected {
+			return false
+		}
+		isGrowing := len(c.supplyOf(p).starting) > 0
+		return isGrowing || c.canAdd(p)
 	}
 	for id := range c.closed {
 		for d := range s.DriversOn(id) {

@@ -88,9 +88,16 @@ func (k *shrinking) isSurplus(p *fsm.Pool) bool { return p.Retired || k.active[p
 func (k *shrinking) isUnneeded(in *fsm.Instance, p *fsm.Pool) bool {
 	w, registered := k.state.Worker(in.Name)
 	// A useless worker would keep a working one from starting.
-	useless := registered && (w.DiskFull() || w.Broken.Since != 0 || lacksVersion(w, p))
-	return k.isSurplus(p) ||
-		(k.active[p.ID] > p.Spec.Min || useless) && k.at-k.out.UsedAt[in.Name] >= p.Spec.IdleAfterMS
+	useless := registered && isUseless(w, p)
+	mayStop := k.active[p.ID] > p.Spec.Min || useless
+	isIdle := k.at-k.out.UsedAt[in.Name] >= p.Spec.IdleAfterMS
+	stopsAsIdle := mayStop && isIdle
+	return k.isSurplus(p) || stopsAsIdle
+}
+
+// isUseless reports whether a worker cannot start the work of its pool.
+func isUseless(w *fsm.Worker, p *fsm.Pool) bool {
+	return w.DiskFull() || w.Broken.Since != 0 || lacksVersion(w, p)
 }
 
 // contents is what a worker holds.

@@ -87,7 +87,9 @@ func ask[T any](q *inquiry, id string, question func(*explainer) []T) (answer []
 		return nil, []Wait{{Cause: SetAside, Reason: q.faults[len(q.faults)-1].Reason()}}
 	}
 	for _, f := range q.faults {
-		if own := f.AppID + f.DriverID; own != "" && (id == "" || id == own) {
+		own := f.AppID + f.DriverID
+		isSelected := id == "" || id == own
+		if own != "" && isSelected {
 			aside = append(aside, Wait{AppID: f.AppID, DriverID: f.DriverID, Cause: SetAside, Reason: f.Reason()})
 		}
 	}
@@ -207,7 +209,8 @@ func (e *explainer) appendApps(out []Wait) []Wait {
 func (e *explainer) appendProfiles(out []Wait, a *fsm.App) []Wait {
 	for i := range a.Profiles {
 		idle := a.Resting() || e.idleWithPools(a)
-		if a.Profiles[i].Live > 0 || idle && a.Admission.Hold == fsm.NotHeld {
+		needsNone := idle && a.Admission.Hold == fsm.NotHeld
+		if a.Profiles[i].Live > 0 || needsNone {
 			continue
 		}
 		if r := e.executorRequest(a, i); r.lacksFirst() {
@@ -220,7 +223,11 @@ func (e *explainer) appendProfiles(out []Wait, a *fsm.App) []Wait {
 // lacksFirst reports whether a profile wants executors and has none, unless that is because the other
 // profiles have all the cores that the application may have.
 func (r *request) lacksFirst() bool {
-	return r.app.Profiles[r.profile].Live == 0 && r.missing() > 0 && (r.coresLeft() >= r.Cores || r.app.Cores == 0)
+	wantsFirst := r.app.Profiles[r.profile].Live == 0 && r.missing() > 0
+	if !wantsFirst {
+		return false
+	}
+	return r.coresLeft() >= r.Cores || r.app.Cores == 0
 }
 
 func (e *explainer) unreachable(a *fsm.App) (Wait, bool) {
@@ -274,10 +281,11 @@ func (e *explainer) wait(r *request) Wait {
 	if !cause.isOwn() && e.reserved[r.id()] != nil {
 		cause = Reserved
 	}
+	blockedOnSuitableWorkers := cause != permitted && !w.Cause.NeedsOtherWorkers()
 	switch {
 	case !cause.isOwn() && e.isDeadlocked(r):
 		w.Cause, w.Reason, w.Advice = Deadlocked, e.describeDeadlock(r), ""
-	case cause.isOwn() || cause != permitted && !w.Cause.NeedsOtherWorkers():
+	case cause.isOwn() || blockedOnSuitableWorkers:
 		w.Cause = cause
 		w.Reason, w.Advice = e.describe(r, cause)
 	case !fits:

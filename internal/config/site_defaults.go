@@ -89,8 +89,9 @@ func (s *SiteDefaults) add(path string, isSecret func(key, value string) bool, s
 	}
 	public := readableByAll(path)
 	for _, key := range slices.Sorted(maps.Keys(properties)) {
+		isSkipped := skip != nil && skip(key)
 		switch value := properties[key]; {
-		case key == appconf.LocalDirKey || skip != nil && skip(key): // of this host
+		case key == appconf.LocalDirKey || isSkipped: // of this host
 		case !public && isSecret(key, value):
 			s.withheld = append(s.withheld, Ignored{key, "not passed to applications, because it may be a secret and " +
 				"not all accounts can read " + path + "; to share it with all users, move it to a " +
@@ -106,7 +107,8 @@ func (s *SiteDefaults) add(path string, isSecret func(key, value string) bool, s
 
 func looksSecret(redaction *regexp.Regexp, key, value string) bool {
 	isRedacted := redaction.MatchString(key) || redaction.MatchString(value)
-	return redact.MayBeSecret(key, value) || isRedacted && !redact.IsAboutSecrets(key, value)
+	isRedactedSecret := isRedacted && !redact.IsAboutSecrets(key, value)
+	return redact.MayBeSecret(key, value) || isRedactedSecret
 }
 
 // readableByAll reports whether the permissions of a file and its directories let every account read it.

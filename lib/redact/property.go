@@ -17,7 +17,11 @@ func IsSecret(name, value string) bool {
 // MayBeSecret reports whether a property IsSecret, or has a word that is common in secrets. Use it if a secret that is
 // revealed costs more than a value that is hidden.
 func MayBeSecret(name, value string) bool {
-	return IsSecret(name, value) || secretWord().MatchString(name+"="+value) && !IsAboutSecrets(name, value)
+	if IsSecret(name, value) {
+		return true
+	}
+	hasSecretWord := secretWord().MatchString(name + "=" + value)
+	return hasSecretWord && !IsAboutSecrets(name, value)
 }
 
 // IsAboutSecrets reports whether a property is known to hold no secret although it looks like one: it is a pattern for
@@ -100,7 +104,8 @@ func isSecretByName(name, value string) bool {
 	if !passwordWords().MatchString(name) && !tokenWords().MatchString(name) {
 		return false
 	}
-	isKeyID := managedKey().MatchString(value) || strings.Contains(name, "encryption") && keyID().MatchString(value)
+	isEncryptionKeyID := strings.Contains(name, "encryption") && keyID().MatchString(value)
+	isKeyID := managedKey().MatchString(value) || isEncryptionKeyID
 	isDescription := propertyOfSecret().MatchString(name) || keyOfData().MatchString(name)
 	return !isKeyID && !isDescription && !namedValue().MatchString(value)
 }

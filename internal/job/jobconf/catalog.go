@@ -243,14 +243,16 @@ func overriddenBy(site, catalog map[string]string, options []string) func(key, v
 	return func(key, value string) bool {
 		_, isDefined := catalog[key]
 		option, hasPrefix := strings.CutPrefix(key, own)
+		concernsData := appconf.SelectsTables(key) || appconf.ReachesStorage(key)
+		endsCatalogName := option == "" || option[0] == '.'
 		switch {
 		case key == appconf.SQLDefaultCatalogKey, key == storage.CatalogProperty:
 			return true
-		case isDefined && (appconf.SelectsTables(key) || appconf.ReachesStorage(key)):
+		case isDefined && concernsData:
 			return true
 		case hasPrefix && slices.Contains(databaseOptions, option):
 			return slices.Contains(options, option)
-		case hasPrefix && (option == "" || option[0] == '.'):
+		case hasPrefix && endsCatalogName:
 			return isRedefined || locates(key, value)
 		}
 		// Beside an Iceberg catalog, the site's tables remain available in Spark's session catalog.
@@ -263,8 +265,8 @@ func overriddenBy(site, catalog map[string]string, options []string) func(key, v
 func addsIceberg(site, catalog map[string]string) bool {
 	own := sparkCatalogKey(catalog)
 	uri := site[own+".uri"]
-	return catalog[own] == "" && site[own+".type"] == "hive" &&
-		(uri == "" || uri == catalog[appconf.HadoopHiveMetastoreURIsKey])
+	usesSameMetastore := uri == "" || uri == catalog[appconf.HadoopHiveMetastoreURIsKey]
+	return catalog[own] == "" && site[own+".type"] == "hive" && usesSameMetastore
 }
 
 // addCatalogValues adds the settings of the team catalog to Values, as TeamCatalog.java applies them.

@@ -83,7 +83,8 @@ func (p *project) readAttributes(files *fileList) (fileattrs.Record, error) {
 // isBuildOutput reports whether a file is the result of a build, whose time differs with each packing.
 func (p *project) isBuildOutput(path string) bool {
 	cache := os.Getenv(cacheVariable)
-	return below(p.scratch, path) != "" || cache != "" && below(cache, path) != ""
+	isCached := cache != "" && below(cache, path) != ""
+	return below(p.scratch, path) != "" || isCached
 }
 
 func isLink(path string) bool {

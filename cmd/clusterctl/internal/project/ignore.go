@@ -76,7 +76,10 @@ func topOfRules(start string) (top string) {
 		return repository
 	}
 	for dir := range upwards(start) {
-		if exists(dir, gitignoreFile) && (dir == start || !containsHome(dir)) {
+		if !exists(dir, gitignoreFile) {
+			continue
+		}
+		if dir == start || !containsHome(dir) {
 			top = dir
 		}
 	}
@@ -106,7 +109,8 @@ func (l *fileList) readIgnored(ctx context.Context, dir string) error {
 // hasUnreadRules reports whether a directory has ignore rules that no call of readIgnored has covered.
 func (l *fileList) hasUnreadRules(dir string) bool {
 	isCovered := slices.ContainsFunc(l.listed, func(parent string) bool { return below(parent, dir) != "" })
-	return exists(dir, ".git") || !isCovered && exists(dir, gitignoreFile)
+	hasUnreadFile := !isCovered && exists(dir, gitignoreFile)
+	return exists(dir, ".git") || hasUnreadFile
 }
 
 // rulesFor returns the work tree and the options with which git ls-files applies all rules for a directory. The work
@@ -147,7 +151,8 @@ func (l *fileList) rulesOfParents(ctx context.Context, top, dir string) (rules [
 		}
 	}
 	isIgnored, err := w.ignores(ctx, dir)
-	if err != nil || hasRepository && !isIgnored {
+	gitAppliesRules := hasRepository && !isIgnored
+	if err != nil || gitAppliesRules {
 		return nil, hasRepository, err
 	}
 	for parent := range upwards(filepath.Dir(dir)) {

@@ -165,8 +165,11 @@ func (p *project) solePin(name string) (sole *lockedPackage) {
 		if pin.Name != name || !mayApply(pin.Marker, p.Version) {
 			continue
 		}
-		if sole != nil && (sole.directURL() != pin.directURL() || sole.Index != pin.Index) {
-			return nil
+		if sole != nil {
+			hasSameSource := sole.directURL() == pin.directURL() && sole.Index == pin.Index
+			if !hasSameSource {
+				return nil
+			}
 		}
 		sole = &p.pins[i]
 	}
@@ -253,6 +256,7 @@ func (p *project) isInstalledHere(pkg lockedPackage) bool {
 		if d.Name != pkg.Name || pkg.isFromIndex() {
 			return false
 		}
-		return d.path() == pkg.origin() || pkg.VCS != nil && d.asLocked().revision() == pkg.revision()
+		isSameRevision := pkg.VCS != nil && d.asLocked().revision() == pkg.revision()
+		return d.path() == pkg.origin() || isSameRevision
 	})
 }
