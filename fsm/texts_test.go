@@ -63,7 +63,7 @@ func (s storedText) String() string { return s.decl + " " + strconv.Quote(s.text
 
 // renamed turns the names of declarations in the frozen files into their present names.
 var renamed = strings.NewReplacer("ServiceConnect", "ConnectServer", "ServiceHistory", "HistoryServer", "Service",
-	"Server",
+	"Server", "Worker.capacity", "Worker.Capacity",
 	"RegisterNative", "RegisterTaskApp", "continueNative", "continueTaskApp", "NoteHoldEnd", "NoteFenceEnd")
 
 func readTexts(t *testing.T, path string) (texts []storedText) {
