@@ -195,12 +195,7 @@ final class CurrentDefinitions extends ExternalCatalogWithListener {
     /** The method's return type depends on the version of Scala. */
     @SuppressWarnings("unchecked")
     private static scala.collection.Iterable<FunctionIdentifier> listFunctions(TableFunctionRegistry registry) {
-      try {
-        Object names = TableFunctionRegistry.class.getMethod("listFunction").invoke(registry);
-        return (scala.collection.Iterable<FunctionIdentifier>) names;
-      } catch (ReflectiveOperationException e) {
-        throw new IllegalStateException("cannot follow changes of functions with this Spark version: " + e, e);
-      }
+      return (scala.collection.Iterable<FunctionIdentifier>) ScalaValues.call(registry, "listFunction");
     }
   }
 }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.hadoop.fs.Path;
+import org.apache.spark.SparkEnv;
 import org.apache.spark.sql.AnalysisException;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.SparkSessionExtensions;
@@ -37,7 +38,8 @@ import scala.runtime.BoxedUnit;
  * the cache stays: CurrentDefinitions removes outdated entries, and this class lists the files again when a statement
  * is optimized. Spark has substituted the user's cached plans by then, so those keep their rows.
  *
- * <p>Delta Lake looks up its current snapshot itself, and so does Iceberg with the settings of a team catalog.
+ * <p>Delta Lake looks up its current snapshot itself, and so does Iceberg with the settings of a team catalog. This
+ * extension also installs what else such a catalog needs: NewTables, StreamsToTables and DeltaDirectories.
  */
 public final class CurrentTables extends AbstractFunction1<SparkSessionExtensions, BoxedUnit> {
   /** The index of a table that a streaming query writes. Its package depends on the version of Spark. */
@@ -45,6 +47,9 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
 
   @Override
   public BoxedUnit apply(SparkSessionExtensions extensions) {
+    if (DefaultFormat.isDefault(SparkEnv.get().conf().get("spark.sql.sources.default", ""))) {
+      StreamsToTables.install();
+    }
     extensions.injectResolutionRule(session -> {
       CheckedListings.install(session.sessionState().conf());
       return CurrentDefinitions.install(session);

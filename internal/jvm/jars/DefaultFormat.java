@@ -22,7 +22,7 @@ import org.apache.spark.sql.util.CaseInsensitiveStringMap;
 @SuppressWarnings("serial")
 public final class DefaultFormat extends ParquetFileFormat implements TableProvider {
   /** Reports whether a provider is this class, which means that a statement has specified none. */
-  static boolean isNamed(String provider) {
+  static boolean isDefault(String provider) {
     return DefaultFormat.class.getName().equals(provider);
   }
 
@@ -42,7 +42,10 @@ public final class DefaultFormat extends ParquetFileFormat implements TableProvi
     return new StructType();
   }
 
-  /** Returns a table that can do nothing itself, so Spark reads and writes the path with the file format. */
+  /**
+   * Returns a table that Spark can neither scan nor write, so it uses the file format. Spark 4.3 does so for a write
+   * only with V1_BATCH_WRITE.
+   */
   @Override
   public Table getTable(StructType schema, Transform[] partitioning, Map<String, String> properties) {
     return new Table() {
@@ -63,7 +66,7 @@ public final class DefaultFormat extends ParquetFileFormat implements TableProvi
     };
   }
 
-  /** The superclass considers both formats equal. */
+  /** Matches the inherited equals, for which this format equals Spark's own. */
   @Override
   public int hashCode() {
     return ParquetFileFormat.class.hashCode();

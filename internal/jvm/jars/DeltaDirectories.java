@@ -20,8 +20,9 @@ import org.apache.spark.sql.execution.datasources.parquet.ParquetFileFormat;
 import scala.Option;
 
 /**
- * Keeps one statement from using a directory both as Parquet and as a Delta table. A script that names no format does
- * that if it uses the directory of a team's table, or if its catalog makes Delta Lake the default for paths too.
+ * Rejects a statement that would use a Delta table's directory as Parquet, or the reverse. A script that names no format
+ * does that if it uses the directory of a team's table, or if its catalog makes Delta Lake the default for paths too.
+ * An instance serves one statement.
  */
 final class DeltaDirectories {
   private static final String LOG = "_delta_log";
@@ -39,7 +40,7 @@ final class DeltaDirectories {
   /** Checks one node of the statement's plan. */
   void check(LogicalPlan plan) {
     String format = session.sessionState().conf().defaultDataSourceName();
-    if (!format.equalsIgnoreCase("delta") && !DefaultFormat.isNamed(format)) {
+    if (!format.equalsIgnoreCase("delta") && !DefaultFormat.isDefault(format)) {
       return;
     }
     if (plan instanceof SaveIntoDataSourceCommand) {
@@ -48,16 +49,19 @@ final class DeltaDirectories {
       if (path.isDefined() && isOfDelta(save.dataSource(), "DeltaDataSource")) {
         checkDeltaWrite(new Path(path.get()));
       }
-    } else if (plan instanceof WriteToStream && isOfDelta(((WriteToStream) plan).sink(), "DeltaSink")) {
-      checkDeltaWrite((Path) ScalaValues.call(((WriteToStream) plan).sink(), "path"));
+    } else if (plan instanceof WriteToStream) {
+      checkSink(((WriteToStream) plan).sink());
     } else if (plan instanceof InsertIntoHadoopFsRelationCommand) {
-      checkFileWrite((InsertIntoHadoopFsRelationCommand) plan);
+      InsertIntoHadoopFsRelationCommand write = (InsertIntoHadoopFsRelationCommand) plan;
+      if (write.mode() != SaveMode.Ignore) {
+        checkFileWrite(write.outputPath());
+      }
     } else {
       parquetDirectories(plan).forEach(this::checkRead);
     }
   }
 
-  /** Reports whether a directory is a Delta table. */
+  /** Reports whether a directory is a Delta table. One that cannot be read is not. */
   boolean hasLog(Path dir) {
     try {
       return dir.getFileSystem(hadoop()).exists(new Path(dir, LOG));
@@ -77,12 +81,20 @@ final class DeltaDirectories {
     return object.getClass().getName().endsWith(".delta.sources." + simpleName);
   }
 
-  /** A Delta table ignores files that are not in its log. An overwrite deletes the log too. */
-  private void checkFileWrite(InsertIntoHadoopFsRelationCommand write) {
-    Path dir = tableDirectory(write.outputPath());
-    if (write.mode() == SaveMode.Append && hasLog(dir)) {
-      throw new IllegalArgumentException("Files appended to a Delta table: the table in " + dir + " would lack their "
-          + "rows. Write with format(\"delta\")." + MANUAL);
+  private void checkSink(Object sink) {
+    if (isOfDelta(sink, "DeltaSink")) {
+      checkDeltaWrite((Path) ScalaValues.call(sink, "path"));
+    } else if (sink.getClass().getSimpleName().equals("FileStreamSink")) { // its package depends on Spark's version
+      checkFileWrite(new Path((String) ScalaValues.field(sink, "path")));
+    }
+  }
+
+  /** A Delta table ignores files that are not in its log, and an overwrite would delete its files and its history. */
+  private void checkFileWrite(Path output) {
+    Path dir = tableDirectory(output);
+    if (hasLog(dir)) {
+      throw new IllegalArgumentException("Files written to a Delta table: the table in " + dir + " would lack their "
+          + "rows. Write with format(\"delta\"), or first delete that directory." + MANUAL);
     }
   }
 

@@ -1,9 +1,7 @@
 package firesteel;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.reflect.Method;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
@@ -12,7 +10,6 @@ import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
-import org.apache.hadoop.io.IOUtils;
 import org.apache.hadoop.mapreduce.JobContext;
 import org.apache.hadoop.mapreduce.OutputCommitter;
 import org.apache.hadoop.mapreduce.TaskAttemptContext;
@@ -51,9 +48,9 @@ public final class SafeWrites extends AbstractFunction1<SparkSessionExtensions, 
       java.nio.file.Path jar = Files.isDirectory(source) ? source.resolve("firesteel/firesteel-writes.jar") : source;
       context.addJar(jar.toUri().toString());
       // Executors load these jars before their plugins. Spark has set the property before the driver's plugins run.
-      Object jars = SparkContext.class.getMethod("listJars").invoke(context); // its type depends on Scala's version
+      Object jars = ScalaValues.call(context, "listJars"); // its type depends on Scala's version
       context.conf().set("spark.app.initial.jar.urls", ((scala.collection.Iterable<?>) jars).mkString(","));
-    } catch (ReflectiveOperationException | URISyntaxException e) {
+    } catch (URISyntaxException e) {
       throw new IllegalStateException("protection of writes not enabled", e);
     }
   }
@@ -117,20 +114,11 @@ public final class SafeWrites extends AbstractFunction1<SparkSessionExtensions, 
     }
   }
 
-  /** Adds a class of this jar to another loader, unless that has it. Spark's JVM options open the methods. */
+  /** Adds a class of this jar to another loader, unless that has it. */
   private static void define(ClassLoader loader, String name) throws IOException, ReflectiveOperationException {
-    Method find = ClassLoader.class.getDeclaredMethod("findLoadedClass", String.class);
-    Method define =
-        ClassLoader.class.getDeclaredMethod("defineClass", String.class, byte[].class, int.class, int.class);
-    find.setAccessible(true);
-    define.setAccessible(true);
-    if (find.invoke(loader, name) != null) {
-      return;
+    if (!ClassFiles.isLoaded(loader, name)) {
+      ClassFiles.define(loader, ClassFiles.read(SafeWrites.class.getClassLoader(), name));
     }
-    ByteArrayOutputStream code = new ByteArrayOutputStream();
-    String resource = "/" + name.replace('.', '/') + ".class";
-    IOUtils.copyBytes(SafeWrites.class.getResourceAsStream(resource), code, 1 << 16, true);
-    define.invoke(loader, name, code.toByteArray(), 0, code.size());
   }
 
   /** Returns the class that the scheme has now. */

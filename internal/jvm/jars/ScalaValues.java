@@ -1,7 +1,10 @@
 package firesteel;
 
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import scala.Product;
 import scala.collection.JavaConverters;
@@ -22,11 +25,14 @@ final class ScalaValues {
     return fields;
   }
 
-  /** Creates an instance of a case class. */
+  /** Creates an instance with the constructor that takes as many arguments. */
   static <T> T create(Class<T> type, List<?> fields) {
+    Constructor<?> constructor = Arrays.stream(type.getConstructors())
+        .filter(candidate -> candidate.getParameterCount() == fields.size()).findFirst()
+        .orElseThrow(() -> unsupported(new NoSuchMethodException("constructor of " + type.getName())));
     try {
-      return type.cast(type.getConstructors()[0].newInstance(fields.toArray()));
-    } catch (ReflectiveOperationException e) {
+      return type.cast(constructor.newInstance(fields.toArray()));
+    } catch (ReflectiveOperationException | IllegalArgumentException e) {
       throw unsupported(e);
     }
   }
@@ -43,6 +49,17 @@ final class ScalaValues {
   static Object call(Object object, String method) {
     try {
       return object.getClass().getMethod(method).invoke(object);
+    } catch (ReflectiveOperationException e) {
+      throw unsupported(e);
+    }
+  }
+
+  /** Returns the value of a private field. */
+  static Object field(Object object, String name) {
+    try {
+      Field field = object.getClass().getDeclaredField(name);
+      field.setAccessible(true);
+      return field.get(object);
     } catch (ReflectiveOperationException e) {
       throw unsupported(e);
     }
@@ -73,8 +90,11 @@ final class ScalaValues {
     }
   }
 
-  private static RuntimeException unsupported(ReflectiveOperationException e) {
-    Throwable cause = e instanceof InvocationTargetException ? e.getCause() : e;
-    return new IllegalStateException("Spark version not supported by Firesteel's extension: " + cause, cause);
+  /** Returns the exception that Spark's own code has thrown, or else one that blames the version of Spark. */
+  private static RuntimeException unsupported(Exception e) {
+    if (e instanceof InvocationTargetException && e.getCause() instanceof RuntimeException) {
+      return (RuntimeException) e.getCause();
+    }
+    return new IllegalStateException("Spark version not supported by Firesteel's extension: " + e, e);
   }
 }

@@ -102,8 +102,10 @@ assert rows("SELECT * FROM sales") == [("2026-01-02", 900)]
 fails(lambda: spark.range(1).write.saveAsTable("sales", "delta", "overwrite"), "overwriteSchema")
 fails(lambda: spark.table("sales").selectExpr("*", "1 AS new").write.saveAsTable("sales", mode="append"), "mergeSchema")
 ` + blockOf(c.T, teamPage, "Change the schema", "python"))
-	c.ana.Run(`assert spark.table("sales").dtypes == [("day", "date"), ("orders", "bigint")]` + "\n" +
-		blockOf(c.T, teamPage, "Read and remove old versions", "python"))
+	c.ana.Run(`
+assert spark.table("sales").dtypes == [("day", "date"), ("orders", "bigint")]
+assert rows("SELECT string(day), orders FROM sales") == [("2026-01-02", 900), ("2026-01-03", 50)]
+` + blockOf(c.T, teamPage, "Read and remove old versions", "python"))
 	c.bob.Run(`
 assert rows("SELECT * FROM sales VERSION AS OF 0") == [("2026-01-01", 700)]
 assert rows("SELECT * FROM sales") == [("2026-01-02", 900)]
@@ -140,7 +142,10 @@ stream = spark.readStream.format("rate").load().writeStream.option("checkpointLo
 fails(lambda: stream.format("delta").start(path), "Parquet directory written as Delta")
 table = spark.sql("DESCRIBE DETAIL sales").first().location
 fails(spark.read.load(table).count, "Delta table read as Parquet")
-fails(lambda: days.write.save(table, mode="append"), "Files appended to a Delta table")`,
+fails(lambda: days.write.save(table, mode="append"), "Files written to a Delta table")
+copy = spark.readStream.schema("id LONG, day INT").load(path).writeStream.trigger(availableNow=True)
+copy.option("checkpointLocation", "copy-checkpoint").toTable("copied").awaitTermination()
+assert rows("SELECT * FROM copied VERSION AS OF 1") == [(1, 1), (2, 1)]`,
 		teamStorage+"/groups/analytics/unnamed"))
 }
 

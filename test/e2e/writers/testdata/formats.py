@@ -3,6 +3,7 @@
 Each line that begins with OBSERVED must be the same on stock Spark and with the default format of a Delta Lake catalog.
 """
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 from pyspark.sql import DataFrame, SparkSession
@@ -45,6 +46,12 @@ def expect_error(action: Callable[[], object], text: str) -> None:
 
 def stream(path: Path) -> DataFrame:
     return spark.readStream.schema(orders("a").schema).load(str(path))
+
+
+def stream_to_table(table: str, **options: str) -> None:
+    writer = stream(here / "saved").writeStream.trigger(availableNow=True).options(**options)
+    writer.option("checkpointLocation", str(here / f"{table}-checkpoint")).toTable(table).awaitTermination()
+    observe(f"stream to {table}", spark.table(table))
 
 
 def write_paths() -> None:
@@ -102,6 +109,8 @@ def overwrite_tables() -> None:
     spark.conf.unset("spark.sql.sources.partitionOverwriteMode")
     orders("d").select("amount", "day").write.saveAsTable("saved", mode="overwrite")
     observe("fewer columns", spark.table("saved"))
+    orders("d").select("day").write.saveAsTable("saved", mode="overwrite", partitionOverwriteMode="static")
+    observe("static mode", spark.table("saved"))
     expect_provider("saved", "delta")
 
 
@@ -115,6 +124,15 @@ def write_parquet_tables() -> None:
     spark.sql("CREATE TABLE alike LIKE shown")
     expect_provider("chosen", "parquet")
     expect_provider("alike", "parquet")
+
+
+def write_streams() -> None:
+    stream_to_table("streamed")
+    orders("g").write.save(str(here / "saved"), mode="append")
+    stream_to_table("streamed")
+    expect_provider("streamed", "delta")
+    stream_to_table("streamed_files", path=str(here / "streamed_files"))
+    expect_provider("streamed_files", "parquet")
 
 
 def days(table: str) -> list[str]:
@@ -140,15 +158,31 @@ def use_delta() -> None:
     assert days("again") == ["f"]
     for path in [location, location + "/*.parquet"]:
         expect_error(spark.read.load(path).count, "Delta table read as Parquet")
-    expect_error(lambda: orders("h").write.save(location, mode="append"), "Files appended to a Delta table")
+    for path, mode in [(location, "append"), (location, "overwrite"), (location + "/day=f", "overwrite")]:
+        expect_error(partial(orders("h").write.save, path, mode=mode), "Files written to a Delta table")
+    writer = stream(here / "saved").writeStream.trigger(availableNow=True)
+    writer.option("checkpointLocation", str(here / "delta-checkpoint"))
+    expect_error(lambda: writer.start(location), "Files written to a Delta table")
+    assert days("written") == ["f"]
+    expect_error(lambda: writer.format("parquet").toTable("streamed"), "input source(parquet) is different")
+    writer.format("delta").toTable("specified").awaitTermination()
+    assert days("specified") == ["c", "d", "e", "g"]
 
     spark.sql("CREATE OR REPLACE TABLE replaced AS SELECT 'i' AS day")
     expect_provider("replaced", "delta")
-    writer = stream(here / "saved").writeStream.trigger(availableNow=True)
-    writer.option("checkpointLocation", str(here / "table-checkpoint"))
-    expect_error(lambda: writer.toTable("streamed"), "provider(delta)")
-    writer.format("delta").toTable("streamed").awaitTermination()
-    assert days("streamed") == ["c", "d", "e"]
+
+
+def use_delta_for_paths() -> None:
+    """Has the default format of a catalog that 0.9.0 has created."""
+    spark.conf.set("spark.sql.sources.default", "delta")
+    path = str(here / "unnamed")
+    for day in "ab":
+        orders(day).write.partitionBy("amount").save(path, mode="overwrite")
+    assert [row.day for row in spark.read.load(path).collect()] == ["b"]
+    for directory in [path, path + "/amount=1"]:
+        expect_error(spark.read.parquet(directory).count, "Delta table read as Parquet")
+    expect_error(lambda: orders("c").write.parquet(path, mode="append"), "Files written to a Delta table")
+    expect_error(lambda: orders("c").write.save(str(here / "saved"), mode="append"), "directory written as Delta")
 
 
 write_paths()
@@ -156,5 +190,7 @@ write_tables_at_paths()
 write_tables()
 overwrite_tables()
 write_parquet_tables()
+write_streams()
 if has_delta:
     use_delta()
+    use_delta_for_paths()
