@@ -58,7 +58,11 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
     extensions.injectPreCBORule(RefreshFiles::new);
     extensions.injectCheckRule(session -> plan -> {
       if (plan instanceof WriteToStream) { // Spark does not optimize it
-        new DeltaDirectories(session).check(plan);
+        DeltaDirectories directories = new DeltaDirectories(session);
+        plan.foreach(node -> {
+          directories.check(node);
+          return BoxedUnit.UNIT;
+        });
       }
       return BoxedUnit.UNIT;
     });

@@ -26,6 +26,12 @@ public final class DefaultFormat extends ParquetFileFormat implements TableProvi
     return DefaultFormat.class.getName().equals(provider);
   }
 
+  /** Returns the error for a statement that must specify its format. */
+  static RuntimeException notSufficient(String reason) {
+    return new IllegalArgumentException("Table format required: " + reason + " with format() or USING. See "
+        + "docs/reference/catalogs.md#default-formats.");
+  }
+
   /** Spark ignores a TableProvider whose name is in spark.sql.sources.useV1SourceList, as "parquet" is. */
   @Override
   public String shortName() {

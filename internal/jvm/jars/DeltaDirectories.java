@@ -11,6 +11,8 @@ import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.streaming.WriteToStream;
+import org.apache.spark.sql.catalyst.util.CaseInsensitiveMap$;
+import org.apache.spark.sql.execution.datasources.DataSource;
 import org.apache.spark.sql.execution.datasources.HadoopFsRelation;
 import org.apache.spark.sql.execution.datasources.InMemoryFileIndex;
 import org.apache.spark.sql.execution.datasources.InsertIntoHadoopFsRelationCommand;
@@ -51,6 +53,8 @@ final class DeltaDirectories {
       }
     } else if (plan instanceof WriteToStream) {
       checkSink(((WriteToStream) plan).sink());
+    } else if (plan.getClass().getSimpleName().equals("StreamingRelation")) { // its package depends on Spark's version
+      checkSource((DataSource) ScalaValues.call(plan, "dataSource"));
     } else if (plan instanceof InsertIntoHadoopFsRelationCommand) {
       InsertIntoHadoopFsRelationCommand write = (InsertIntoHadoopFsRelationCommand) plan;
       if (write.mode() != SaveMode.Ignore) {
@@ -79,6 +83,14 @@ final class DeltaDirectories {
 
   private static boolean isOfDelta(Object object, String simpleName) {
     return object.getClass().getName().endsWith(".delta.sources." + simpleName);
+  }
+
+  private void checkSource(DataSource source) {
+    Option<String> path = CaseInsensitiveMap$.MODULE$.apply(source.options()).get("path");
+    boolean readsPath = source.catalogTable().isEmpty() && path.isDefined();
+    if (readsPath && ParquetFileFormat.class.isAssignableFrom(source.providingClass())) {
+      checkRead(tableDirectory(new Path(path.get())));
+    }
   }
 
   private void checkSink(Object sink) {
@@ -147,8 +159,8 @@ final class DeltaDirectories {
     return dirs;
   }
 
-  /** Returns the directory to which a path belongs if it is a partition or a file that Spark has written. */
+  /** Returns the directory to which a path belongs if it is a partition, a file that Spark has written, or a wildcard. */
   private static Path tableDirectory(Path path) {
-    return path.getName().matches(".+=.*|part-.*\\.parquet") ? tableDirectory(path.getParent()) : path;
+    return path.getName().matches(".+=.*|part-.*\\.parquet|\\*.*") ? tableDirectory(path.getParent()) : path;
   }
 }

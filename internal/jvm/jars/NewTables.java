@@ -5,11 +5,12 @@ import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.TableIdentifier;
 import org.apache.spark.sql.catalyst.analysis.ResolvedIdentifier;
 import org.apache.spark.sql.catalyst.catalog.CatalogTable;
-import org.apache.spark.sql.catalyst.catalog.SessionCatalog;
+import org.apache.spark.sql.catalyst.plans.logical.InsertIntoStatement;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.ReplaceTable;
 import org.apache.spark.sql.catalyst.plans.logical.ReplaceTableAsSelect;
 import org.apache.spark.sql.catalyst.plans.logical.TableSpec;
+import org.apache.spark.sql.catalyst.plans.logical.Union;
 import org.apache.spark.sql.catalyst.plans.logical.V2CreateTablePlan;
 import org.apache.spark.sql.catalyst.rules.Rule;
 import org.apache.spark.sql.connector.catalog.Identifier;
@@ -49,13 +50,20 @@ final class NewTables extends Rule<LogicalPlan> {
       CatalogTable table = withStockFormat(create.tableDesc());
       return table == create.tableDesc() ? plan : new CreateTable(table, create.mode(), create.query());
     }
+    if (plan instanceof Union && !plan.resolved()) { // a statement can have several INSERTs
+      return plan.mapChildren(this::apply);
+    }
+    boolean hasDefault = DefaultFormat.isDefault(session.sessionState().conf().defaultDataSourceName());
+    if (plan instanceof InsertIntoStatement && hasDefault) {
+      return Overwrites.ofPartition((InsertIntoStatement) plan, session);
+    }
     boolean createsTable = plan instanceof V2CreateTablePlan && plan.childrenResolved();
     if (!createsTable || !(plan.productElement(TablePlans.SPEC) instanceof TableSpec)) {
       return plan;
     }
     TableSpec spec = (TableSpec) plan.productElement(TablePlans.SPEC);
-    String provider = spec.provider().getOrElse(() -> session.sessionState().conf().defaultDataSourceName());
-    if (!DefaultFormat.isDefault(provider) || spec.serde().isDefined()) {
+    boolean usesDefault = spec.provider().isDefined() ? DefaultFormat.isDefault(spec.provider().get()) : hasDefault;
+    if (!usesDefault || spec.serde().isDefined()) {
       return plan;
     }
     return withFormat(plan, spec);
@@ -70,9 +78,11 @@ final class NewTables extends Rule<LogicalPlan> {
     }
     boolean isOverwrite = replaces(plan) && hasProvider;
     if (!usesDelta(plan, spec, name.identifier())) {
+      checkLocation(spec, name.identifier());
       LogicalPlan parquet = withProvider(plan, spec, PARQUET);
       return isOverwrite ? Overwrites.ofFiles(parquet, session) : parquet;
     }
+    Overwrites.checkOptions(plan, spec);
     LogicalPlan delta = withProvider(plan, spec, DELTA);
     if (spec.location().isEmpty()) {
       delta = PartitionColumns.moveLast(delta, session.sessionState().conf());
@@ -84,19 +94,26 @@ final class NewTables extends Rule<LogicalPlan> {
     if (spec.location().isEmpty()) {
       return true;
     }
-    SessionCatalog catalog = session.sessionState().catalog();
-    TableIdentifier table = new TableIdentifier(name.name(), Option.apply(String.join(".", name.namespace())));
     // Parquet cannot replace a table. saveAsTable has such a plan only if its table is missing or uses Delta Lake.
     boolean isFromSaveAsTable = spec.provider().isDefined();
-    boolean onlyCreates = isFromSaveAsTable && !catalog.tableExists(table);
-    if (replaces(plan) && !onlyCreates) {
-      return true;
-    }
+    boolean onlyCreates = isFromSaveAsTable && !session.sessionState().catalog().tableExists(identifierOf(name));
+    return replaces(plan) && !onlyCreates;
+  }
+
+  /** Rejects a Parquet table in the directory of a Delta table. */
+  private void checkLocation(TableSpec spec, Identifier name) {
     Path location = new Path(spec.location().get());
     if (!location.isAbsolute()) { // it is in the directory of the database
-      location = new Path(new Path(catalog.defaultTablePath(table)).getParent(), location);
+      Path managed = new Path(session.sessionState().catalog().defaultTablePath(identifierOf(name)));
+      location = new Path(managed.getParent(), location);
     }
-    return new DeltaDirectories(session).hasLog(location);
+    if (new DeltaDirectories(session).hasLog(location)) {
+      throw DefaultFormat.notSufficient(location + " has a Delta table. Specify delta");
+    }
+  }
+
+  private static TableIdentifier identifierOf(Identifier name) {
+    return new TableIdentifier(name.name(), Option.apply(String.join(".", name.namespace())));
   }
 
   private static boolean replaces(LogicalPlan plan) {

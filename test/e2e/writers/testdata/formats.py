@@ -106,11 +106,14 @@ def overwrite_tables() -> None:
     spark.conf.set("spark.sql.sources.partitionOverwriteMode", "dynamic")
     orders("c").write.partitionBy("day").saveAsTable("saved", mode="overwrite")
     observe("other partitions", spark.table("saved"))
+    spark.sql("INSERT OVERWRITE created PARTITION (day) VALUES ('web', 8, 'c'), ('web', 9, 'd'), ('web', 1, 'e')")
+    spark.sql("INSERT OVERWRITE created PARTITION (day = 'b') SELECT shop, amount FROM saved WHERE amount < 0")
+    spark.sql("""FROM saved INSERT OVERWRITE created PARTITION (day = 'c') SELECT shop, amount WHERE amount < 0
+        INSERT OVERWRITE created PARTITION (day = 'd') SELECT shop, amount""")
+    observe("named partitions", spark.table("created"))
     spark.conf.unset("spark.sql.sources.partitionOverwriteMode")
     orders("d").select("amount", "day").write.saveAsTable("saved", mode="overwrite")
     observe("fewer columns", spark.table("saved"))
-    orders("d").select("day").write.saveAsTable("saved", mode="overwrite", partitionOverwriteMode="static")
-    observe("static mode", spark.table("saved"))
     expect_provider("saved", "delta")
 
 
@@ -154,10 +157,13 @@ def use_delta() -> None:
     expect_error(lambda: keeping.saveAsTable("written", mode="overwrite"), "overwriteSchema")
 
     location = spark.sql("DESCRIBE DETAIL written").collect()[0].location
-    spark.sql(f"CREATE TABLE again LOCATION '{location}'")
-    assert days("again") == ["f"]
+    own_mode = orders("h").write.option("partitionOverwriteMode", "dynamic")
+    expect_error(lambda: own_mode.saveAsTable("written", mode="overwrite"), "Table format required")
+    for clause in [f"LOCATION '{location}'", "(day STRING) OPTIONS (partitionOverwriteMode 'dynamic')"]:
+        expect_error(partial(spark.sql, "CREATE TABLE rejected " + clause), "Table format required")
     for path in [location, location + "/*.parquet"]:
         expect_error(spark.read.load(path).count, "Delta table read as Parquet")
+        expect_error(spark.readStream.schema("day STRING").load(path).writeStream.format("noop").start, "as Parquet")
     for path, mode in [(location, "append"), (location, "overwrite"), (location + "/day=f", "overwrite")]:
         expect_error(partial(orders("h").write.save, path, mode=mode), "Files written to a Delta table")
     writer = stream(here / "saved").writeStream.trigger(availableNow=True)
