@@ -93,7 +93,8 @@ func (t *txn) unplaceDriver(d *Driver, at int64) *Driver {
 
 // loseDriver ends a run that was lost through no fault of the driver (Master.removeWorker). A
 // supervised driver is queued again; any other ends in ERROR, or KILLED if that was requested.
-// holdMS is how long the lost run may still be alive. A fenced driver is held for that time in any case.
+// holdMS is how long the lost run may still be alive. If endsWithHold reports so, the driver stays
+// fenced for that time even though it will not run again.
 func (t *txn) loseDriver(d *Driver, reason string, holdMS, at int64, retained int) {
 	_, known := t.worker(d.WorkerID)
 	switch {

@@ -9,7 +9,7 @@ type Loss uint8
 const (
 	// LossNone means that all its work can be repeated, or that the executor cannot report otherwise.
 	LossNone Loss = iota
-	// LossCommand means that it is running a command, or another native task, without retries.
+	// LossCommand means that it is running a command, or another task, without retries.
 	LossCommand
 	// LossBarrier means that it is running a task of a barrier stage.
 	LossBarrier

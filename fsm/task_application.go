@@ -148,7 +148,7 @@ func (s *State) checkTaskApp() (errs []error) {
 	return errs
 }
 
-// workerFaults: an executor's record says whether its worker was to blame for the end, which native
+// workerFaults: an executor's record says whether its worker was to blame for the end, which task
 // drivers are told.
 const workerFaults behaviour = "worker faults of executors"
 

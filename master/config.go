@@ -56,7 +56,7 @@ type Config struct {
 
 	forwardDelay      time.Duration // for tests: another one than forwardDelay
 	drainTimeout      time.Duration // for tests: instead of the constant
-	submissionTimeout time.Duration // for tests: instead of submissionTimeout and readyHold
+	submissionTimeout time.Duration // for tests: see submission.Deps.Timeout
 	stallLimit        time.Duration // for tests: see raftnode.Config.StallLimit
 	filesMinFree      int64         // for tests: more bytes that stored files must leave free
 

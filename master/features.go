@@ -2,7 +2,7 @@ package master
 
 import "github.com/firesteel/firesteel/rpc"
 
-// feature joins a package below this one to the master. The file of its name has the rest of its wiring.
+// feature joins a package below this one to the master.
 type feature struct {
 	// serve adds its gRPC service. It may be nil.
 	serve func(*rpc.ServerConfig)
@@ -10,8 +10,8 @@ type feature struct {
 	lead func(*leader) components
 }
 
-// features lists what the master does beyond running Spark's applications. Their parts of a term start, and receive
-// events, in this order.
+// features lists the master's resources and on-demand servers; parts.go and leader.go list its other parts. The
+// features' parts of a term start, and receive events, in this order.
 func (m *Master) features() []feature {
 	return []feature{
 		{serve: func(c *rpc.ServerConfig) { c.Users = m.users }},

@@ -34,7 +34,7 @@ func (x *proposal) isMilderThan(other *proposal) bool {
 	return x.busyVictims() < other.busyVictims()
 }
 
-// isDisruptive reports whether the executor may have shuffle output that a running stage needs. Native
+// isDisruptive reports whether the executor may have shuffle output that a running stage needs. Task
 // executors yield between tasks.
 func (c candidate) isDisruptive() bool {
 	return c.State == fsm.ExecutorRunning && !c.isIdle() && c.request.app.Workload().RunsSpark()

@@ -227,7 +227,7 @@ func (v *view) sort() {
 	}
 }
 
-// releaseBit returns the bit of a release, or 0 if there are more than 64 builds.
+// releaseBit returns the bit of a release, or 0 if there are more than 64 releases.
 func (v *view) releaseBit(build string) uint64 {
 	for i, b := range v.releases {
 		if b == build {

@@ -1,27 +1,15 @@
 // Package test and the packages below it test whole clusters: real processes, unmodified Spark,
 // real faults.
 //
-//   - cluster runs clusterd masters and workers; original runs Spark's own Master and Workers for
-//     comparison.
-//   - client reads what a cluster reports, submits drivers and registers applications, without
-//     Spark.
-//   - scripted is a cluster-mode driver that follows the commands of a test.
-//   - traffic loads a cluster with simulated workers, applications and submissions.
-//   - fault is ./scripts/chaos: random faults under load; check verifies afterwards what clients
-//     saw.
-//   - bench is ./scripts/bench, demo is ./scripts/demo, month is ./scripts/chaos --month, and
-//     sparksuites is ./scripts/chaos --spark-suites. Their binaries are in cmd.
-//   - e2e has the tests with real Spark (build tag realspark); virtual tests quorums in virtual
-//     time, without processes.
-//   - tutorial runs the tutorial, and the manual's other commands that need a secured cluster.
-//   - native tests clusterctl run and package task on clusters of real processes.
+//   - harness has what such tests need: clusters of Firesteel and of stock Spark, the reference
+//     deployment, clients and load, and networks and disks that fail. testutil has the helpers of
+//     unit tests.
+//   - e2e has the tests of features, most of them with real Spark (build tag realspark).
+//   - chaos injects faults: chaos/fault is ./scripts/chaos, and chaos/virtual tests quorums in
+//     virtual time, without processes.
 //   - compat tests stored data, rolling upgrades and rollbacks against earlier releases.
-//   - browser opens pages in a headless Chromium, and windows runs clusterctl.exe under Wine.
-//   - proc starts processes and finds what they leave behind, netns gives them hosts on a network
-//     that can be cut, diskfault gives them disks that fail, and spark finds installed Spark
-//     releases and runs jobs with them.
-//
-// Command internal/genjars rebuilds the jars that Firesteel embeds.
+//   - bench is ./scripts/bench, and demo is ./scripts/demo. Their binaries are in cmd.
+//   - tools has the programs that read the test plan, plant bugs, and rebuild the embedded jars.
 //
 // No package of the product imports them, except in tests.
 package test

@@ -87,7 +87,7 @@ func (n *Notifier) repeatEnd(a *fsm.App) {
 	d.tellEndAfterStartup(n.ctx, conn, a)
 }
 
-// start begins to inform a driver, unless it is a native one (package tasks). takeover is nil
+// start begins to inform a driver, unless it is a task driver (package tasks). takeover is nil
 // unless the application is adopted from the previous leader.
 func (n *Notifier) start(a *fsm.App, hosts usedHosts, takeover *pacer) {
 	if a.Workload() == fsm.WorkloadTasks {

@@ -16,7 +16,7 @@ import (
 //	"4.1/2.13=4.2~0badf00d"   the patch releases of 4.2 with the same task classes, see LabelTasks
 //	"?/2.13@x1a2b3c4d5e6f7081"  the ProbeClass of a release that is in no table of ours, and its Scala version
 //	"4.1/2.13"                a build alone: nothing more could be found out
-//	"native linux/amd64"      no Spark at all, see Native
+//	"native linux/amd64"      no Spark at all, see Tasks
 //	"spark=any"               see AnySpark
 //	"unsupported=3.3.4"       see LabelUnsupported
 //

@@ -38,7 +38,7 @@ func withProperties(worker map[string]string) Config {
 }
 
 // brokenHome returns a home whose java sends frames, each a type and a payload, and then runs a script.
-// Real Hadoop is in hadoop_real_test.go; this is for failures that it cannot be made to show.
+// Real Hadoop is in test/e2e/hadoop_test.go; this is for failures that it cannot be made to show.
 func brokenHome(t *testing.T, script string, frames ...string) Home {
 	t.Helper()
 	dir := t.TempDir()

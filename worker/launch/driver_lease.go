@@ -6,8 +6,8 @@ import (
 	"github.com/firesteel/firesteel/worker/process/reaper"
 )
 
-// fenced reports whether the driver must not outlive the worker's lease and its own extension.
-func (s DriverSpec) fenced() bool { return s.Supervise || s.Leased }
+// needsLease reports whether the driver must not outlive the worker's lease and its own extension.
+func (s DriverSpec) needsLease() bool { return s.Supervise || s.Leased }
 
 func (d *Drivers) leaseExpired() bool { return d.cfg.Lease != nil && d.cfg.Lease.Expired() }
 
@@ -20,7 +20,7 @@ func (d *Drivers) extended(spec DriverSpec) bool {
 // elsewhere now. Others keep running: they are never launched again. So does a run during its extension.
 func (d *Drivers) ExpireLease() {
 	for _, info := range d.Running() {
-		if info.Spec.fenced() && !d.extended(info.Spec) {
+		if info.Spec.needsLease() && !d.extended(info.Spec) {
 			d.fence(info.Spec)
 		}
 	}

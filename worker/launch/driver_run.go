@@ -74,7 +74,7 @@ func (r *driverRun) run() DriverReport {
 		return DriverReport{State: fsm.DriverRelaunching, Message: ErrLeaseExpired.Error(), NeverStarted: neverStarted}
 	case errors.Is(cause, errShutdown) && neverStarted:
 		return notStarted(r.spec, cause)
-	case errors.Is(cause, errShutdown) && r.spec.fenced():
+	case errors.Is(cause, errShutdown) && r.spec.needsLease():
 		// A new leader may get this in the worker's list before the worker has left.
 		return DriverReport{State: fsm.DriverRelaunching, Message: cause.Error()}
 	case cause != nil:
@@ -92,9 +92,9 @@ func (r *driverRun) run() DriverReport {
 }
 
 // failedByItself reports whether an exit code other than 0 ends the driver regardless of a later request to stop.
-// For a fenced driver, SIGKILL may have come from the reaper at the end of the lease.
+// For a driver with a lease, SIGKILL may have come from the reaper at the end of the lease.
 func (r *driverRun) failedByItself(code int) bool {
-	byReaper := code == killedCode && r.spec.fenced()
+	byReaper := code == killedCode && r.spec.needsLease()
 	return !r.signaled && !byReaper && (!r.spec.Supervise || r.jobFailed(code))
 }
 
@@ -275,7 +275,7 @@ func (r *driverRun) runProcess(line CommandLine) (code int, err error) {
 	quoted := withoutHashes(quoteArgs(RedactArgs(r.cfg.Redaction, line.Args)))
 	r.log.Info("launching driver", "command", quoted, "run_as", runAs)
 	start, extension := process.Start, r.reaperExtension()
-	if r.spec.fenced() {
+	if r.spec.needsLease() {
 		start = func(l *process.Launcher, cmd *exec.Cmd) (*process.Process, error) {
 			return process.StartExtended(l, cmd, extension)
 		}
@@ -285,7 +285,7 @@ func (r *driverRun) runProcess(line CommandLine) (code int, err error) {
 		heapMiB: r.spec.MemoryMiB, heap: r.prep.heap, cores: r.spec.Cores, runAs: runAs, start: start,
 		header: launchHeader(driverLaunchTitle, quoted) + r.spec.droppedEnvNotice() + r.prep.notice,
 		keep:   true, // of the process before a restart
-		key:    DriverKey(r.spec.RunID), supervised: r.spec.fenced(), extension: extension, driver: note,
+		key:    DriverKey(r.spec.RunID), supervised: r.spec.needsLease(), extension: extension, driver: note,
 		temporary: r.prep.name, view: r.prep.view, nonHeap: r.prep.nonHeap(), logs: r.prep.logs,
 	}, r.log)
 	if err != nil {

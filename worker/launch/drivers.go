@@ -94,7 +94,7 @@ func (d *Drivers) Start(spec DriverSpec) {
 		d.Adopt(spec)
 		return
 	}
-	if spec.fenced() && d.leaseExpired() && !d.Listed(spec.RunID) {
+	if spec.needsLease() && d.leaseExpired() && !d.Listed(spec.RunID) {
 		d.log.Warn("driver not launched, lease expired", "driver", spec.ID, "run", spec.RunID)
 		d.cfg.OnReport(notStarted(spec, ErrLeaseExpired))
 		return
@@ -147,7 +147,7 @@ func (d *Drivers) start(spec DriverSpec) {
 	}
 	if d.extended(spec) {
 		go d.watchExtension(spec, ent.done)
-	} else if spec.fenced() && d.leaseExpired() {
+	} else if spec.needsLease() && d.leaseExpired() {
 		d.stopEntry(ent, ErrLeaseExpired)
 	}
 	for _, e := range earlier {

@@ -16,7 +16,7 @@ import (
 	"github.com/firesteel/firesteel/task/executor"
 	"github.com/firesteel/firesteel/task/taskpb"
 	"github.com/firesteel/firesteel/worker/fetch/programs"
-	_ "github.com/firesteel/firesteel/worker/launch/executorinit" // what Native.command starts
+	_ "github.com/firesteel/firesteel/worker/launch/executorinit" // what TaskExecutor.command starts
 )
 
 // TaskExecutor is what an executor of a task application needs in place of a command and a Spark home.

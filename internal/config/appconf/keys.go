@@ -1,6 +1,7 @@
 package appconf
 
-// The keys of Spark that several packages use. A key that only one package uses is declared there.
+// The keys of Spark that several packages use. A key that only one package uses is declared there. The layers
+// below internal cannot import this package, so they declare their own.
 const (
 	ACLsEnableKey                       = "spark.acls.enable"
 	AppNameKey                          = "spark.app.name"

@@ -16,7 +16,7 @@ func (e Extension) after(expiry time.Time) time.Duration {
 	return min(max(e.Until.Sub(expiry), 0), e.Max)
 }
 
-// Fence returns how much longer than [Fence] a leader waits, if it begins now.
+// Fence returns how much longer than the function [Fence] a leader waits, if it begins now.
 func (e Extension) Fence(now time.Time) time.Duration {
 	e.Max = time.Duration(float64(e.Max) * (1 + slack))
 	return e.after(now)

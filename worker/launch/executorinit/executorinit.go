@@ -1,4 +1,4 @@
-// Package executorinit lets every program that contains a worker be the executor of native
+// Package executorinit lets every program that contains a worker be the executor of task
 // applications and the driver of detached jobs, as package worker/process/reaper does for the reaper.
 //
 // A process that was started as an executor becomes one while packages are being initialised: what only

@@ -76,7 +76,7 @@ func (p *Pending) lines(t *output.Table) {
 	line("The host's own value takes precedence for %s", p.Overridden)
 }
 
-// Table implements output.Tabler.
+// Table implements output.Result.
 func (c *Changes) Table(t *output.Table) {
 	var rows [][]string
 	for _, each := range c.Changes {
