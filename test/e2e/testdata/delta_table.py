@@ -25,7 +25,7 @@ table.update(col("id") == 1, {"id": col("id") + 10})
 table.delete(col("id") == 2)
 table.alias("old").merge(spark.range(3, 5).alias("new"), "old.id = new.id").whenNotMatchedInsertAll().execute()
 assert ids(table.toDF()) == [0, 3, 4, 11]
-assert ids(spark.read.option("versionAsOf", 0).load(path)) == [0, 1, 2, 3]
+assert ids(spark.read.format("delta").option("versionAsOf", 0).load(path)) == [0, 1, 2, 3]
 assert ids(DeltaTable.forName(spark, "sales").toDF()) == [1, 2]
 began = time.monotonic()
 table.vacuum()
