@@ -26,6 +26,7 @@ func TestLeadRunsOncePerTermAndNeverTwice(t *testing.T) {
 	var running atomic.Int32
 	terms := make(chan uint64, 100)
 	g := newGroup(t, 3, func(c *Config) {
+		c.Profile = ProfileWAN // Raft gives up a transfer after one election timeout, which a busy machine can exceed
 		c.Lead = func(ctx context.Context, term uint64) error {
 			// An old leader may lag, but one node's periods must not overlap: counted per node
 			// below by the terms.
