@@ -39,7 +39,8 @@ import scala.runtime.BoxedUnit;
  * is optimized. Spark has substituted the user's cached plans by then, so those keep their rows.
  *
  * <p>Delta Lake looks up its current snapshot itself, and so does Iceberg with the settings of a team catalog. This
- * extension also installs what else such a catalog needs: NewTables, StreamsToTables and DeltaDirectories.
+ * extension also installs what else such a catalog needs: NewTables, ColumnTypes, StreamsToTables and
+ * DeltaDirectories.
  */
 public final class CurrentTables extends AbstractFunction1<SparkSessionExtensions, BoxedUnit> {
   /** The index of a table that a streaming query writes. Its package depends on the version of Spark. */
@@ -58,12 +59,9 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
     extensions.injectPreCBORule(RefreshFiles::new);
     extensions.injectCheckRule(session -> plan -> {
       if (plan instanceof WriteToStream) { // Spark does not optimize it
-        DeltaDirectories directories = new DeltaDirectories(session);
-        plan.foreach(node -> {
-          directories.check(node);
-          return BoxedUnit.UNIT;
-        });
+        new DeltaDirectories(session).check(plan);
       }
+      ColumnTypes.checkInserts(plan, session.sessionState().conf());
       return BoxedUnit.UNIT;
     });
     return BoxedUnit.UNIT;
@@ -132,9 +130,8 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
         return plan;
       }
       Set<FileIndex> seen = Collections.newSetFromMap(new IdentityHashMap<>());
-      DeltaDirectories directories = new DeltaDirectories(session);
+      new DeltaDirectories(session).check(plan);
       plan.foreach(node -> {
-        directories.check(node);
         HadoopFsRelation files = filesOf(node);
         if (files != null && seen.add(files.location())) {
           refresh(((LogicalRelation) node).catalogTable().get(), files);
@@ -184,9 +181,9 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
     /** That index ignores a refresh, and a cached plan matches only the same instance. So it gets a new one's fields. */
     private void reloadSinkLog(CatalogTable resolved, HadoopFsRelation files) {
       FileIndex index = files.location();
+      Object current = ScalaValues.create(index.getClass(), Arrays.asList(files.sparkSession(),
+          new Path(resolved.location()), files.options(), Option.apply(resolved.schema())));
       try {
-        Object current = index.getClass().getConstructors()[0].newInstance(files.sparkSession(),
-            new Path(resolved.location()), files.options(), Option.apply(resolved.schema()));
         for (Field field : index.getClass().getDeclaredFields()) {
           if (!Modifier.isStatic(field.getModifiers())) {
             field.setAccessible(true);

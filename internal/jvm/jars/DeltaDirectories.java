@@ -20,6 +20,7 @@ import org.apache.spark.sql.execution.datasources.LogicalRelation;
 import org.apache.spark.sql.execution.datasources.SaveIntoDataSourceCommand;
 import org.apache.spark.sql.execution.datasources.parquet.ParquetFileFormat;
 import scala.Option;
+import scala.runtime.BoxedUnit;
 
 /**
  * Rejects a statement that would use a Delta table's directory as Parquet, or the reverse. A script that names no format
@@ -39,12 +40,19 @@ final class DeltaDirectories {
     this.session = session;
   }
 
-  /** Checks one node of the statement's plan. */
+  /** Checks the statement's plan. */
   void check(LogicalPlan plan) {
     String format = session.sessionState().conf().defaultDataSourceName();
     if (!format.equalsIgnoreCase("delta") && !DefaultFormat.isDefault(format)) {
       return;
     }
+    plan.foreach(node -> {
+      checkNode(node);
+      return BoxedUnit.UNIT;
+    });
+  }
+
+  private void checkNode(LogicalPlan plan) {
     if (plan instanceof SaveIntoDataSourceCommand) {
       SaveIntoDataSourceCommand save = (SaveIntoDataSourceCommand) plan;
       Option<String> path = save.options().get("path");

@@ -83,6 +83,9 @@ final class NewTables extends Rule<LogicalPlan> {
       return isOverwrite ? Overwrites.ofFiles(parquet, session) : parquet;
     }
     Overwrites.checkOptions(plan, spec);
+    if (TablePlans.hasQuery(plan)) {
+      ColumnTypes.checkNewTable((LogicalPlan) plan.productElement(TablePlans.QUERY));
+    }
     LogicalPlan delta = withProvider(plan, spec, DELTA);
     if (spec.location().isEmpty()) {
       delta = PartitionColumns.moveLast(delta, session.sessionState().conf());

@@ -72,14 +72,13 @@ final class Overwrites {
    */
   @SuppressWarnings("unchecked")
   static LogicalPlan ofPartition(InsertIntoStatement insert, SparkSession session) {
-    boolean isReady = insert.table() instanceof DataSourceV2Relation && insert.query().resolved();
+    boolean isReady = TablePlans.isDeltaTable(insert.table()) && insert.query().resolved();
     if (!insert.overwrite() || !isReady) {
       return insert;
     }
     Table table = ((DataSourceV2Relation) insert.table()).table();
     int values = insert.partitionSpec().count(column -> column._2().isDefined());
-    boolean isOfDelta = table.getClass().getSimpleName().equals("DeltaTableV2");
-    if (!isOfDelta || values == 0 || values != table.partitioning().length) {
+    if (values == 0 || values != table.partitioning().length) {
       return insert;
     }
     SQLConf conf = session.sessionState().conf().clone();

@@ -117,6 +117,39 @@ def overwrite_tables() -> None:
     expect_provider("saved", "delta")
 
 
+def write_structs(table: str, column: str) -> None:
+    """An insert by position must assign the fields of a struct by position, or change nothing."""
+    ordered = column.format("named_struct('x', 1, 'y', 2)")
+    swapped = column.format("named_struct('y', 1, 'x', 2)")
+    spark.sql(f"CREATE TABLE {table} PARTITIONED BY (k) AS SELECT {ordered} AS p, 1 AS k")
+    query = f"SELECT {swapped} AS p, 1 AS k"
+    spark.conf.set("spark.sql.sources.partitionOverwriteMode", "dynamic")
+    inserts: list[Callable[[], object]] = [
+        partial(spark.sql, f"INSERT INTO {table} {query}"),
+        partial(spark.sql, f"INSERT OVERWRITE {table} {query}"),
+        partial(spark.sql(query).write.insertInto, table, overwrite=True),
+    ]
+    for insert in inserts:
+        try:
+            insert()
+        except Exception as error:  # noqa: BLE001
+            assert has_delta and "Struct fields in another order" in str(error), error
+    spark.conf.unset("spark.sql.sources.partitionOverwriteMode")
+    spark.sql(f"INSERT INTO {table} (p, k) SELECT {swapped}, 2")
+    spark.sql(f"SELECT {swapped} AS p, 3 AS k").write.partitionBy("k").saveAsTable(table, mode="append")
+    observe(table, spark.table(table).selectExpr("to_json(p) AS p", "k").distinct())
+
+
+def write_void() -> None:
+    """Only recent versions of Spark save a column without a type."""
+    try:
+        spark.sql("SELECT 1 AS k, NULL AS nothing").write.saveAsTable("untyped")
+    except Exception as error:  # noqa: BLE001
+        assert "VOID" in str(error), error
+    else:
+        observe("void", spark.table("untyped"))
+
+
 def write_parquet_tables() -> None:
     orders("a").write.saveAsTable("chosen", format="parquet")
     orders("b").write.saveAsTable("chosen", mode="append")
@@ -195,6 +228,9 @@ write_paths()
 write_tables_at_paths()
 write_tables()
 overwrite_tables()
+write_structs("points", "{}")
+write_structs("nested_points", "map(1, array({}))")
+write_void()
 write_parquet_tables()
 write_streams()
 if has_delta:
