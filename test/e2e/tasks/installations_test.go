@@ -75,7 +75,7 @@ func TestBrokenInstallation(t *testing.T) {
 				clusterctl schedule create --cron '0 0 29 2 *' --env NAME=scheduled --class Main --env OUT=$PWD \
 					job local:$PWD/app.jar
 				clusterctl schedule run job
-				await 'test $(clusterctl status | grep -c "broken installation on 2") = 3'`)
+				await 'test $(clusterctl status | grep -c "broken installation on 2 suitable workers") = 3'`)
 			u.expect(`clusterctl status | grep -c 'broken installation for.*`+c.reason+`'
 				run -- echo tasks run`, "2|tasks run")
 			u.killMasters()
