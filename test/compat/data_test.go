@@ -19,6 +19,9 @@ import (
 // betweenReleases is a commit with format versions but without commands 48 to 50.
 const betweenReleases = "0b6b6e7243694bd9339fff8cd4c88c358fae3e09"
 
+// formatWithUsers is the state format of the first release with managed users.
+const formatWithUsers = 4
+
 // The latest release stores all that it can. After a full stop and start, the current source has it all.
 func TestLatestReleasedDataOpens(t *testing.T) {
 	t.Parallel()
@@ -40,9 +43,12 @@ func TestReleasedDataOpens(t *testing.T) {
 
 func testDataOpens(t *testing.T, old, current version) {
 	// A revocation covers all workers with the same hostname, so the revoked one has its own.
-	f := newFixture(t, old, cluster.Config{Workers: 3, Secure: old.secure, MasterArgs: frequentSnapshots,
-		WorkerHosts: []string{"127.0.0.1", "127.0.0.1", "localhost"},
-		Properties:  map[string]string{"spark.firesteel.worker.isolateUsers": "false"}}) // as in multiuser_test.go
+	cfg := cluster.Config{Workers: 3, Secure: old.secure, MasterArgs: frequentSnapshots,
+		WorkerHosts: []string{"127.0.0.1", "127.0.0.1", "localhost"}}
+	if old.format >= formatWithUsers { // earlier releases reject the setting
+		cfg.Properties = map[string]string{"spark.firesteel.worker.isolateUsers": "false"} // as in multiuser_test.go
+	}
+	f := newFixture(t, old, cfg)
 	kept, lost, revoked := f.Workers[0], f.Workers[1], f.Workers[2]
 	f.startMasters(0)
 	if old.site {
