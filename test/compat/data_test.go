@@ -3,7 +3,6 @@
 package compat
 
 import (
-	"crypto/tls"
 	"fmt"
 	"io/fs"
 	"os"
@@ -11,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/test/harness/cluster"
 	"github.com/firesteel/firesteel/test/harness/released"
 	"github.com/firesteel/firesteel/test/testutil/testtool"
@@ -161,21 +161,22 @@ func (f *fixture) loseWorkerWithLog(v version, w *cluster.Worker) string {
 	return id
 }
 
-// identityFiles returns the certificates and the worker ids of all daemons, by path.
+// identityFiles returns the identities in the certificates of all daemons, and their worker IDs, by path.
 func (f *fixture) identityFiles() map[string]string {
 	f.Helper()
 	files := map[string]string{}
 	f.must(filepath.WalkDir(filepath.Join(f.Cluster.Run.Dir, "data"), func(path string, _ fs.DirEntry, _ error) error {
-		if name := filepath.Base(path); name != "machine.pem" && name != "worker-id" {
-			return nil
+		switch filepath.Base(path) {
+		case "worker-id":
+			text, err := os.ReadFile(path)
+			f.must(err)
+			files[path] = string(text)
+		case "machine.pem": // an upgraded daemon renews its certificate
+			credentials, err := authority.Load(filepath.Dir(path))
+			f.must(err)
+			files[path] = fmt.Sprintf("%#v", credentials.Identity())
 		}
-		text, err := os.ReadFile(path)
-		files[path] = string(text)
-		// An upgraded daemon renews its certificate. The subject has its name, and the time at which it joined.
-		if pair, noPair := tls.X509KeyPair(text, text); noPair == nil {
-			files[path] = pair.Leaf.Subject.String()
-		}
-		return err
+		return nil
 	}))
 	if len(files) == 0 {
 		f.Error("no identity files found")
