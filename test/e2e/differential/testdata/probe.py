@@ -3,8 +3,18 @@
 import json
 import os
 import resource
+from pathlib import Path
 
 from pyspark import SparkContext
+
+
+def executor_arguments(pid: int) -> list[str]:
+    """Returns the command of the executor's JVM, which is this process or an ancestor."""
+    arguments = Path(f"/proc/{pid}/cmdline").read_text().split("\0")
+    if "--executor-id" in arguments:
+        return arguments
+    parent = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[1]
+    return executor_arguments(int(parent))
 
 
 def look(_: int) -> dict[str, str]:
@@ -15,6 +25,10 @@ def look(_: int) -> dict[str, str]:
     }
     for name in ["REGION", "SHARED", "HADOOP_CONF_DIR", "SPARK_CONF_DIR"]:
         seen["env " + name] = os.environ.get(name, "unset")
+    for argument in executor_arguments(os.getpid()):
+        name, separator, value = argument.partition("=")
+        if name.startswith("-D") and "firesteel" in name and separator:
+            seen["option " + name] = value
     return seen
 
 
