@@ -9,7 +9,6 @@ import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.MapType;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
-import scala.runtime.BoxedUnit;
 
 /** Rejects a column that a Delta table would store differently than a Parquet table of stock Spark. */
 final class ColumnTypes {
@@ -26,26 +25,11 @@ final class ColumnTypes {
   }
 
   /**
-   * Checks the inserts by position of an analyzed statement. Stock Spark also assigns the fields of a struct by
-   * position. If Delta Lake has not renamed them by now, it assigns them by name.
+   * Checks an analyzed insert by position. Stock Spark also assigns the fields of a struct by position. If Delta Lake
+   * has not renamed them by now, it assigns them by name.
    */
-  static void checkInserts(LogicalPlan plan, SQLConf conf) {
-    if (!DefaultFormat.isDefault(conf.defaultDataSourceName())) {
-      return;
-    }
-    plan.foreach(node -> {
-      if (node instanceof V2WriteCommand) {
-        checkInsert((V2WriteCommand) node, conf);
-      }
-      return BoxedUnit.UNIT;
-    });
-  }
-
-  private static void checkInsert(V2WriteCommand write, SQLConf conf) {
+  static void checkInsert(V2WriteCommand write, SQLConf conf) {
     LogicalPlan table = (LogicalPlan) write.table();
-    if (write.isByName() || !TablePlans.isDeltaTable(table)) {
-      return;
-    }
     for (StructField column : write.query().schema().fields()) {
       checkColumn(column, table.schema(), conf);
     }

@@ -39,7 +39,7 @@ import scala.runtime.BoxedUnit;
  * is optimized. Spark has substituted the user's cached plans by then, so those keep their rows.
  *
  * <p>Delta Lake looks up its current snapshot itself, and so does Iceberg with the settings of a team catalog. This
- * extension also installs what else such a catalog needs: NewTables, ColumnTypes, StreamsToTables and
+ * extension also installs what else such a catalog needs: NewTables, DefaultTables, StreamsToTables and
  * DeltaDirectories.
  */
 public final class CurrentTables extends AbstractFunction1<SparkSessionExtensions, BoxedUnit> {
@@ -61,7 +61,7 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
       if (plan instanceof WriteToStream) { // Spark does not optimize it
         new DeltaDirectories(session).check(plan);
       }
-      ColumnTypes.checkInserts(plan, session.sessionState().conf());
+      DefaultTables.checkInserts(plan, session.sessionState().conf());
       return BoxedUnit.UNIT;
     });
     return BoxedUnit.UNIT;

@@ -53,8 +53,7 @@ final class NewTables extends Rule<LogicalPlan> {
     if (plan instanceof Union && !plan.resolved()) { // a statement can have several INSERTs
       return plan.mapChildren(this::apply);
     }
-    boolean hasDefault = DefaultFormat.isDefault(session.sessionState().conf().defaultDataSourceName());
-    if (plan instanceof InsertIntoStatement && hasDefault) {
+    if (plan instanceof InsertIntoStatement) {
       return Overwrites.ofPartition((InsertIntoStatement) plan, session);
     }
     boolean createsTable = plan instanceof V2CreateTablePlan && plan.childrenResolved();
@@ -62,8 +61,8 @@ final class NewTables extends Rule<LogicalPlan> {
       return plan;
     }
     TableSpec spec = (TableSpec) plan.productElement(TablePlans.SPEC);
-    boolean usesDefault = spec.provider().isDefined() ? DefaultFormat.isDefault(spec.provider().get()) : hasDefault;
-    if (!usesDefault || spec.serde().isDefined()) {
+    String provider = spec.provider().getOrElse(session.sessionState().conf()::defaultDataSourceName);
+    if (!DefaultFormat.isDefault(provider) || spec.serde().isDefined()) {
       return plan;
     }
     return withFormat(plan, spec);
@@ -86,7 +85,7 @@ final class NewTables extends Rule<LogicalPlan> {
     if (TablePlans.hasQuery(plan)) {
       ColumnTypes.checkNewTable((LogicalPlan) plan.productElement(TablePlans.QUERY));
     }
-    LogicalPlan delta = withProvider(plan, spec, DELTA);
+    LogicalPlan delta = withProvider(plan, DefaultTables.mark(spec), DELTA);
     if (spec.location().isEmpty()) {
       delta = PartitionColumns.moveLast(delta, session.sessionState().conf());
     }

@@ -1,7 +1,7 @@
 package firesteel;
 
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.SparkSession;
@@ -9,6 +9,7 @@ import org.apache.spark.sql.catalyst.analysis.ResolveSessionCatalog;
 import org.apache.spark.sql.catalyst.plans.logical.CreateTableAsSelect;
 import org.apache.spark.sql.catalyst.plans.logical.InsertIntoStatement;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
+import org.apache.spark.sql.catalyst.plans.logical.OverwriteByExpression;
 import org.apache.spark.sql.catalyst.plans.logical.TableSpec;
 import org.apache.spark.sql.catalyst.rules.Rule;
 import org.apache.spark.sql.connector.catalog.Table;
@@ -31,13 +32,26 @@ final class Overwrites {
    * Delta Lake only to this one.
    */
   static void checkOptions(LogicalPlan plan, TableSpec spec) {
-    Set<String> given = namesOf(spec.options());
+    Map<String, String> given = toMap(spec.options());
     if (TablePlans.hasQuery(plan)) {
-      given.addAll(namesOf(plan.productElement(TablePlans.WRITE_OPTIONS)));
+      given.putAll(toMap(plan.productElement(TablePlans.WRITE_OPTIONS)));
     }
-    if (given.contains(PARTITION_MODE)) {
+    if (given.containsKey(PARTITION_MODE)) {
       throw DefaultFormat.notSufficient("the option " + PARTITION_MODE + " replaces other rows in Delta Lake than in "
           + "Parquet. Specify delta or parquet");
+    }
+  }
+
+  /**
+   * Rejects an insertInto that only its own option makes dynamic. Delta Lake would keep the other partitions, and stock
+   * Spark ignores the option and deletes them.
+   */
+  static void checkInsert(OverwriteByExpression overwrite) {
+    boolean isPartitioned = ((DataSourceV2Relation) overwrite.table()).table().partitioning().length > 0;
+    if (isPartitioned && "dynamic".equalsIgnoreCase(toMap(overwrite.writeOptions()).get(PARTITION_MODE))) {
+      throw new IllegalArgumentException("Option not supported by insertInto: stock Spark ignores " + PARTITION_MODE
+          + " and replaces all partitions. Remove the option, and set spark.sql.sources." + PARTITION_MODE
+          + "=dynamic to keep the other partitions. See docs/reference/catalogs.md#default-formats.");
     }
   }
 
@@ -47,12 +61,12 @@ final class Overwrites {
    */
   static LogicalPlan ofDelta(LogicalPlan plan) {
     Object options = plan.productElement(TablePlans.WRITE_OPTIONS);
-    Set<String> given = namesOf(options);
-    boolean isComplete = Stream.of("replaceWhere", "replaceOn", "replaceUsing").noneMatch(given::contains);
+    Map<String, String> given = toMap(options);
+    boolean isComplete = Stream.of("replaceWhere", "replaceOn", "replaceUsing").noneMatch(given::containsKey);
     if (isComplete) {
       options = ScalaValues.updated(options, PARTITION_MODE, "static");
     }
-    if (isComplete && !given.contains(OVERWRITE_SCHEMA)) {
+    if (isComplete && !given.containsKey(OVERWRITE_SCHEMA)) {
       options = ScalaValues.updated(options, OVERWRITE_SCHEMA, "true");
     }
     options = ScalaValues.updated(options, FROM_SAVE_AS_TABLE, "true");
@@ -67,13 +81,13 @@ final class Overwrites {
   }
 
   /**
-   * Resolves an INSERT OVERWRITE of one named partition of a Delta table in the static mode. In the dynamic mode, a
+   * Resolves an INSERT OVERWRITE of one named partition of a marked table in the static mode. In the dynamic mode, a
    * query without rows would leave the partition's old rows.
    */
   @SuppressWarnings("unchecked")
   static LogicalPlan ofPartition(InsertIntoStatement insert, SparkSession session) {
-    boolean isReady = TablePlans.isDeltaTable(insert.table()) && insert.query().resolved();
-    if (!insert.overwrite() || !isReady) {
+    boolean isReady = insert.overwrite() && insert.query().resolved();
+    if (!isReady || !DefaultTables.isMarked(insert.table())) {
       return insert;
     }
     Table table = ((DataSourceV2Relation) insert.table()).table();
@@ -88,12 +102,13 @@ final class Overwrites {
     return SQLConf.withExistingConf(conf, () -> resolve.apply(insert));
   }
 
-  /** Returns the names in a Scala map of options, which ignore case. */
-  private static Set<String> namesOf(Object options) {
-    Set<String> names = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
-    for (Object option : ScalaValues.toList(options)) {
-      names.add((String) ((Tuple2<?, ?>) option)._1());
+  /** Returns a copy of a Scala map of options, whose names ignore case. */
+  private static Map<String, String> toMap(Object options) {
+    Map<String, String> copy = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    for (Object entry : ScalaValues.toList(options)) {
+      Tuple2<?, ?> option = (Tuple2<?, ?>) entry;
+      copy.put((String) option._1(), (String) option._2());
     }
-    return names;
+    return copy;
   }
 }

@@ -1,9 +1,8 @@
 package firesteel;
 
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
-import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
 
-/** Describes Spark's plans for tables. The constants are positions in those that create or replace one, for ScalaValues. */
+/** The positions of the fields of Spark's plans that create or replace a table, for ScalaValues. */
 final class TablePlans {
   static final int NAME = 0;
   /** Exists only in a plan without a query. */
@@ -19,11 +18,5 @@ final class TablePlans {
   /** Reports whether a plan fills its table with the rows of a query. */
   static boolean hasQuery(LogicalPlan plan) {
     return plan.productElement(QUERY) instanceof LogicalPlan;
-  }
-
-  /** Reports whether the target of an insert is resolved, and uses Delta Lake. */
-  static boolean isDeltaTable(LogicalPlan target) {
-    return target instanceof DataSourceV2Relation
-        && ((DataSourceV2Relation) target).table().getClass().getSimpleName().equals("DeltaTableV2");
   }
 }

@@ -79,9 +79,9 @@ var (
 	Writes = Jar{File: "writes.jar", Source: "SharedPaths.java", Class: "firesteel.SharedPaths",
 		Library: "delta-storage-3.2.0.jar",
 		Helpers: "AbandonedStaging CheckedListings ClassFiles ColumnTypes CurrentDefinitions CurrentTables " +
-			"DefaultFormat DeltaDirectories DeltaOnFiles DeltaOnS3 DeniedPaths LocalMaster NewTables Overwrites " +
-			"PartitionColumns SafeWrites ScalaValues SharedPathsProbe StageOutput StreamCheckpoints StreamRecord " +
-			"StreamsToTables TableLocations TablePlans"}
+			"DefaultFormat DefaultTables DeltaDirectories DeltaOnFiles DeltaOnS3 DeniedPaths LocalMaster NewTables " +
+			"Overwrites PartitionColumns SafeWrites ScalaValues SharedPathsProbe StageOutput StreamCheckpoints " +
+			"StreamRecord StreamsToTables TableLocations TablePlans"}
 
 	// All lists the jars for the generator and the test.
 	All = []Jar{Canary, Catalog, Connect, HadoopFetch, History, Loan, Loss, Packages, Resolver, Storage,

@@ -122,22 +122,25 @@ def write_structs(table: str, column: str) -> None:
     ordered = column.format("named_struct('x', 1, 'y', 2)")
     swapped = column.format("named_struct('y', 1, 'x', 2)")
     spark.sql(f"CREATE TABLE {table} PARTITIONED BY (k) AS SELECT {ordered} AS p, 1 AS k")
+    rows = f"SELECT DISTINCT to_json(p) AS p, k FROM {table}"
     query = f"SELECT {swapped} AS p, 1 AS k"
     spark.conf.set("spark.sql.sources.partitionOverwriteMode", "dynamic")
     inserts: list[Callable[[], object]] = [
         partial(spark.sql, f"INSERT INTO {table} {query}"),
+        partial(spark.sql, f"INSERT INTO {table} SELECT {swapped} AS other_name, 1"),
         partial(spark.sql, f"INSERT OVERWRITE {table} {query}"),
         partial(spark.sql(query).write.insertInto, table, overwrite=True),
     ]
-    for insert in inserts:
+    for number, insert in enumerate(inserts):
         try:
             insert()
         except Exception as error:  # noqa: BLE001
             assert has_delta and "Struct fields in another order" in str(error), error
+        observe(f"insert {number} into {table}", spark.sql(rows))
     spark.conf.unset("spark.sql.sources.partitionOverwriteMode")
     spark.sql(f"INSERT INTO {table} (p, k) SELECT {swapped}, 2")
     spark.sql(f"SELECT {swapped} AS p, 3 AS k").write.partitionBy("k").saveAsTable(table, mode="append")
-    observe(table, spark.table(table).selectExpr("to_json(p) AS p", "k").distinct())
+    observe(table, spark.sql(rows))
 
 
 def write_void() -> None:
@@ -211,6 +214,26 @@ def use_delta() -> None:
     expect_provider("replaced", "delta")
 
 
+def insert_by_rules_of_delta() -> None:
+    """Only a table that was created without a format must behave like Parquet."""
+    orders("a", "b").write.partitionBy("day").saveAsTable("unspecified")
+    spark.table("unspecified").write.partitionBy("day").saveAsTable("of_delta", format="delta")
+    own_mode = spark.sql("SELECT 'web', 7, 'c'").write.option("partitionOverwriteMode", "dynamic")
+    expect_error(lambda: own_mode.insertInto("unspecified", overwrite=True), "Option not supported by insertInto")
+    own_mode.insertInto("of_delta", overwrite=True)
+    spark.conf.set("spark.sql.sources.partitionOverwriteMode", "dynamic")
+    own_mode.insertInto("unspecified", overwrite=True)
+    for table in ["unspecified", "of_delta"]:
+        spark.sql(f"INSERT OVERWRITE {table} PARTITION (day = 'a') SELECT 'web', 7 WHERE false")
+    spark.conf.unset("spark.sql.sources.partitionOverwriteMode")
+    assert days("unspecified") == ["b", "c"]
+    assert days("of_delta") == ["a", "b", "c"]
+
+    spark.sql("CREATE TABLE delta_points (p STRUCT<x: INT, y: INT>) USING delta")
+    spark.sql("INSERT INTO delta_points SELECT named_struct('y', 1, 'x', 1) AS p")
+    assert spark.table("delta_points").count() == 1
+
+
 def use_delta_for_paths() -> None:
     """Has the default format of a catalog that 0.9.0 has created."""
     spark.conf.set("spark.sql.sources.default", "delta")
@@ -235,4 +258,5 @@ write_parquet_tables()
 write_streams()
 if has_delta:
     use_delta()
+    insert_by_rules_of_delta()
     use_delta_for_paths()

@@ -1,0 +1,57 @@
+package firesteel;
+
+import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
+import org.apache.spark.sql.catalyst.plans.logical.OverwriteByExpression;
+import org.apache.spark.sql.catalyst.plans.logical.TableSpec;
+import org.apache.spark.sql.catalyst.plans.logical.V2WriteCommand;
+import org.apache.spark.sql.catalyst.trees.TreePattern;
+import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
+import org.apache.spark.sql.internal.SQLConf;
+import scala.runtime.BoxedUnit;
+
+/**
+ * Marks the Delta tables that were created without a format. Stock Spark would have created them as Parquet, so an
+ * insert must give that result or fail. An insert into any other Delta table follows Delta Lake's own rules.
+ */
+final class DefaultTables {
+  /** A table property. Tables store it, so its name must not change. */
+  private static final String MARK = "firesteel.defaultFormat";
+  /** The position of the properties in TableSpec. */
+  private static final int PROPERTIES_OF_SPEC = 0;
+
+  private DefaultTables() {}
+
+  /** Returns the definition of a new table with the mark. */
+  static TableSpec mark(TableSpec spec) {
+    return ScalaValues.with(spec, PROPERTIES_OF_SPEC, ScalaValues.updated(spec.properties(), MARK, "true"));
+  }
+
+  /** Reports whether the target of an insert is resolved, and has the mark. */
+  static boolean isMarked(LogicalPlan target) {
+    return target instanceof DataSourceV2Relation
+        && Boolean.parseBoolean(((DataSourceV2Relation) target).table().properties().get(MARK));
+  }
+
+  /** Rejects an analyzed statement if one of its inserts into a marked table would differ from stock Spark's. */
+  static void checkInserts(LogicalPlan plan, SQLConf conf) {
+    if (!plan.containsPattern(TreePattern.COMMAND())) { // Spark checks each step of a DataFrame
+      return;
+    }
+    plan.foreach(node -> {
+      if (node instanceof V2WriteCommand) {
+        checkInsert((V2WriteCommand) node, conf);
+      }
+      return BoxedUnit.UNIT;
+    });
+  }
+
+  private static void checkInsert(V2WriteCommand write, SQLConf conf) {
+    if (write.isByName() || !isMarked((LogicalPlan) write.table())) {
+      return;
+    }
+    ColumnTypes.checkInsert(write, conf);
+    if (write instanceof OverwriteByExpression) {
+      Overwrites.checkInsert((OverwriteByExpression) write);
+    }
+  }
+}
