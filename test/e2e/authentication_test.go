@@ -145,11 +145,10 @@ func TestUsersAndRotation(t *testing.T) {
 	}
 	port := strconv.Itoa(ports[0])
 	s := newMasters(t, cluster.Config{Masters: 1, Workers: 1, Cores: 8, Memory: 8192, Homes: suite.releases,
-		Properties: map[string]string{"spark.authenticate": "true", "spark.network.crypto.enabled": "true",
-			"spark.firesteel.authenticate.usersFile": users, "spark.shuffle.service.enabled": "true",
-			"spark.shuffle.service.port": port,
-			// The worker has one Unix account, which would otherwise serve only alice.
-			"spark.firesteel.worker.isolateUsers": "false"}})
+		// By default, a worker with one Unix account would serve only alice.
+		Properties: merged(oneAccount, map[string]string{"spark.authenticate": "true",
+			"spark.network.crypto.enabled": "true", "spark.firesteel.authenticate.usersFile": users,
+			"spark.shuffle.service.enabled": "true", "spark.shuffle.service.port": port})})
 	s.must(s.Start())
 	_, err = s.WaitWhole(s.ctx)
 	s.must(err)

@@ -2,6 +2,7 @@
 
 import importlib.util
 import os
+import subprocess
 import time
 from pathlib import Path
 
@@ -77,7 +78,9 @@ stream("Words").format("memory").queryName("words").start().awaitTermination()
 print("SEEN streaming source:", spark.table("words").first()[0])
 stream("rate-micro-batch").foreachBatch(batch).start().awaitTermination()
 print("SEEN foreachBatch:", spark.table("global_temp.seen").first()[0])
-print("SEEN files:", on_executor(lambda: " ".join(sorted(os.listdir(os.environ["FIRESTEEL_PROJECT"])))))
+print("SEEN listing:", on_executor(lambda: " ".join(sorted(os.listdir(os.environ["FIRESTEEL_PROJECT"])))))
+# Python lists the names of files that have stayed on the laptop, so another program must show what was sent.
+print("SEEN files:", on_executor(lambda: subprocess.getoutput('LC_ALL=C ls -A "$FIRESTEEL_PROJECT" | xargs')))
 
 replace("src/shop/word.txt", "box", "fox")
 spark = firesteel.session()
