@@ -46,7 +46,7 @@ func testDataOpens(t *testing.T, old, current version) {
 	cfg := cluster.Config{Workers: 3, Secure: old.secure, MasterArgs: frequentSnapshots,
 		WorkerHosts: []string{"127.0.0.1", "127.0.0.1", "localhost"}}
 	if old.format >= formatWithUsers { // earlier releases reject the setting
-		cfg.Properties = map[string]string{"spark.firesteel.worker.isolateUsers": "false"} // as in multiuser_test.go
+		cfg.Properties = oneAccount()
 	}
 	f := newFixture(t, old, cfg)
 	kept, lost, revoked := f.Workers[0], f.Workers[1], f.Workers[2]
@@ -84,7 +84,7 @@ func testDataOpens(t *testing.T, old, current version) {
 	}
 	f.list(old, s, records...)
 	f.until(old, "ls "+f.DataDir(f.Masters[0])+"/snapshots/*/meta.sum")
-	identities := f.identityFiles()
+	before := f.identities()
 
 	for _, m := range f.Masters {
 		f.must(m.Kill())
@@ -125,10 +125,10 @@ func testDataOpens(t *testing.T, old, current version) {
 	f.startWorker(lost)
 	f.expect(current, "clusterctl logs "+lostLog, "^output of lost$")
 	f.expect(current, "clusterctl logs "+s.finished, "^output of "+old.name+"-finished$")
-	after := f.identityFiles()
-	for path, text := range identities {
+	after := f.identities()
+	for path, text := range before {
 		if after[path] != text {
-			t.Errorf("%s was replaced or removed", path)
+			t.Errorf("identity in %s = %q, want %q", path, after[path], text)
 		}
 	}
 
@@ -161,8 +161,8 @@ func (f *fixture) loseWorkerWithLog(v version, w *cluster.Worker) string {
 	return id
 }
 
-// identityFiles returns the identities in the certificates of all daemons, and their worker IDs, by path.
-func (f *fixture) identityFiles() map[string]string {
+// identities returns the identities in the certificates of all daemons, and their worker IDs, by path.
+func (f *fixture) identities() map[string]string {
 	f.Helper()
 	files := map[string]string{}
 	f.must(filepath.WalkDir(filepath.Join(f.Cluster.Run.Dir, "data"), func(path string, _ fs.DirEntry, _ error) error {

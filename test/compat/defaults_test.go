@@ -67,7 +67,7 @@ func TestWorkOfAnOldClusterKeepsItsCatalogs(t *testing.T) {
 	const database, catalog = "spark.sql.catalog.spark_catalog.defaultDatabase", "spark.firesteel.catalog"
 	old, current := versions(t, releaseWith(9))
 	f := newFixture(t, old, cluster.Config{Masters: 1, Workers: 1, Secure: true,
-		Properties: map[string]string{"spark.firesteel.worker.isolateUsers": "false"}}) // as in multiuser_test.go
+		Properties: oneAccount()})
 	f.startMasters(0)
 	f.startWorker(f.Workers[0])
 	f.sh(old, `clusterctl users add ana --group staff >login.sh

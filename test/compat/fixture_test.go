@@ -292,3 +292,8 @@ func (f *fixture) noComplaints() {
 		}
 	}
 }
+
+// oneAccount returns the setting that disables generated Unix accounts, which cannot read the cache.
+func oneAccount() map[string]string {
+	return map[string]string{"spark.firesteel.worker.isolateUsers": "false"}
+}

@@ -46,7 +46,7 @@ func testSchedulesAndSecrets(t *testing.T, commit string) {
 	}))
 	defer chat.Close()
 	f := newFixture(t, old, cluster.Config{Masters: 1, Workers: 1, Secure: true, MasterArgs: frequentSnapshots,
-		Properties: map[string]string{"spark.firesteel.worker.isolateUsers": "false"}}) // as in multiuser_test.go
+		Properties: oneAccount()})
 	f.startMasters(0)
 	f.startWorker(f.Workers[0])
 	f.sh(old, "clusterctl webhook set chat "+chat.URL+"/hook\nclusterctl users add ana --group staff >login.sh")
