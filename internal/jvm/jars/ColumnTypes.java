@@ -28,7 +28,7 @@ final class ColumnTypes {
    * Checks an analyzed insert by position. Stock Spark also assigns the fields of a struct by position. If Delta Lake
    * has not renamed them by now, it assigns them by name.
    */
-  static void checkInsert(V2WriteCommand write, SQLConf conf) {
+  static void checkFieldOrder(V2WriteCommand write, SQLConf conf) {
     LogicalPlan table = (LogicalPlan) write.table();
     for (StructField column : write.query().schema().fields()) {
       checkColumn(column, table.schema(), conf);

@@ -5,6 +5,7 @@ import org.apache.spark.sql.catalyst.plans.logical.OverwriteByExpression;
 import org.apache.spark.sql.catalyst.plans.logical.TableSpec;
 import org.apache.spark.sql.catalyst.plans.logical.V2WriteCommand;
 import org.apache.spark.sql.catalyst.trees.TreePattern;
+import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
 import org.apache.spark.sql.internal.SQLConf;
 import scala.runtime.BoxedUnit;
@@ -28,13 +29,17 @@ final class DefaultTables {
 
   /** Reports whether the target of an insert is resolved, and has the mark. */
   static boolean isMarked(LogicalPlan target) {
-    return target instanceof DataSourceV2Relation
-        && Boolean.parseBoolean(((DataSourceV2Relation) target).table().properties().get(MARK));
+    return target instanceof DataSourceV2Relation && isMarked(((DataSourceV2Relation) target).table());
+  }
+
+  static boolean isMarked(Table table) {
+    return Boolean.parseBoolean(table.properties().get(MARK));
   }
 
   /** Rejects an analyzed statement if one of its inserts into a marked table would differ from stock Spark's. */
   static void checkInserts(LogicalPlan plan, SQLConf conf) {
-    if (!plan.containsPattern(TreePattern.COMMAND())) { // Spark checks each step of a DataFrame
+    // Spark calls this for each step of a DataFrame, so skip plans without a command.
+    if (!plan.containsPattern(TreePattern.COMMAND())) {
       return;
     }
     plan.foreach(node -> {
@@ -49,9 +54,9 @@ final class DefaultTables {
     if (write.isByName() || !isMarked((LogicalPlan) write.table())) {
       return;
     }
-    ColumnTypes.checkInsert(write, conf);
+    ColumnTypes.checkFieldOrder(write, conf);
     if (write instanceof OverwriteByExpression) {
-      Overwrites.checkInsert((OverwriteByExpression) write);
+      Overwrites.checkInsertOption((OverwriteByExpression) write);
     }
   }
 }

@@ -5,6 +5,7 @@ import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.TableIdentifier;
 import org.apache.spark.sql.catalyst.analysis.ResolvedIdentifier;
 import org.apache.spark.sql.catalyst.catalog.CatalogTable;
+import org.apache.spark.sql.catalyst.plans.logical.AddColumns;
 import org.apache.spark.sql.catalyst.plans.logical.InsertIntoStatement;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.ReplaceTable;
@@ -55,6 +56,9 @@ final class NewTables extends Rule<LogicalPlan> {
     }
     if (plan instanceof InsertIntoStatement) {
       return Overwrites.ofPartition((InsertIntoStatement) plan, session);
+    }
+    if (plan instanceof AddColumns) {
+      return PartitionColumns.keepLast((AddColumns) plan);
     }
     boolean createsTable = plan instanceof V2CreateTablePlan && plan.childrenResolved();
     if (!createsTable || !(plan.productElement(TablePlans.SPEC) instanceof TableSpec)) {

@@ -46,7 +46,7 @@ final class Overwrites {
    * Rejects an insertInto that only its own option makes dynamic. Delta Lake would keep the other partitions, and stock
    * Spark ignores the option and deletes them.
    */
-  static void checkInsert(OverwriteByExpression overwrite) {
+  static void checkInsertOption(OverwriteByExpression overwrite) {
     boolean isPartitioned = ((DataSourceV2Relation) overwrite.table()).table().partitioning().length > 0;
     if (isPartitioned && "dynamic".equalsIgnoreCase(toMap(overwrite.writeOptions()).get(PARTITION_MODE))) {
       throw new IllegalArgumentException("Option not supported by insertInto: stock Spark ignores " + PARTITION_MODE
@@ -86,8 +86,8 @@ final class Overwrites {
    */
   @SuppressWarnings("unchecked")
   static LogicalPlan ofPartition(InsertIntoStatement insert, SparkSession session) {
-    boolean isReady = insert.overwrite() && insert.query().resolved();
-    if (!isReady || !DefaultTables.isMarked(insert.table())) {
+    boolean isResolvedOverwrite = insert.overwrite() && insert.query().resolved();
+    if (!isResolvedOverwrite || !DefaultTables.isMarked(insert.table())) {
       return insert;
     }
     Table table = ((DataSourceV2Relation) insert.table()).table();

@@ -3,18 +3,29 @@ package firesteel;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.apache.spark.sql.catalyst.analysis.ResolvedFieldPosition;
+import org.apache.spark.sql.catalyst.analysis.ResolvedTable;
+import org.apache.spark.sql.catalyst.plans.logical.AddColumns;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.Project;
+import org.apache.spark.sql.catalyst.plans.logical.QualifiedColType;
+import org.apache.spark.sql.connector.catalog.Table;
+import org.apache.spark.sql.connector.catalog.TableChange.ColumnPosition;
 import org.apache.spark.sql.connector.expressions.Transform;
 import org.apache.spark.sql.internal.SQLConf;
 import org.apache.spark.sql.types.StructField;
 import org.apache.spark.sql.types.StructType;
+import scala.Option;
 
 /**
- * Orders the columns of a new Delta table as stock Spark orders those of a Parquet table. An INSERT by position relies
- * on that order, and Delta Lake would not move them.
+ * Orders the columns of a marked Delta table as stock Spark orders those of a Parquet table. An INSERT by position
+ * relies on that order, and Delta Lake would not move them.
  */
 final class PartitionColumns {
+  // The positions of the columns in AddColumns, and of a column's place in QualifiedColType.
+  private static final int ADDED_COLUMNS = 1;
+  private static final int PLACE_OF_COLUMN = 5;
+
   private PartitionColumns() {}
 
   /** Returns a plan that creates its table with the partition columns at the end. */
@@ -30,6 +41,31 @@ final class PartitionColumns {
     return ScalaValues.with(plan, TablePlans.COLUMNS, ScalaValues.toSeq(ordered));
   }
 
+  /** Returns a plan that adds its columns before the partition columns, unless the statement places them. */
+  static LogicalPlan keepLast(AddColumns add) {
+    if (!(add.table() instanceof ResolvedTable)) {
+      return add;
+    }
+    Table table = ((ResolvedTable) add.table()).table();
+    if (!DefaultTables.isMarked(table) || table.partitioning().length == 0) {
+      return add;
+    }
+    List<String> dataColumns = new ArrayList<>(Arrays.asList(table.schema().fieldNames()));
+    dataColumns.removeAll(namesOf(Arrays.asList(table.partitioning())));
+    String previous = dataColumns.get(dataColumns.size() - 1);
+    List<QualifiedColType> placed = new ArrayList<>();
+    for (Object added : ScalaValues.toList(add.productElement(ADDED_COLUMNS))) {
+      QualifiedColType column = (QualifiedColType) added;
+      if (column.path().isEmpty() && column.position().isEmpty()) {
+        ResolvedFieldPosition place = new ResolvedFieldPosition(ColumnPosition.after(previous));
+        column = ScalaValues.with(column, PLACE_OF_COLUMN, Option.apply(place));
+        previous = column.colName();
+      }
+      placed.add(column);
+    }
+    return ScalaValues.with(add, ADDED_COLUMNS, ScalaValues.toSeq(placed));
+  }
+
   private static LogicalPlan moveInQuery(LogicalPlan plan, SQLConf conf) {
     Object query = plan.productElement(TablePlans.QUERY);
     List<Object> columns = ScalaValues.toList(ScalaValues.call(query, "output"));
@@ -43,12 +79,7 @@ final class PartitionColumns {
 
   private static List<Object> order(List<Object> columns, LogicalPlan plan, SQLConf conf) {
     List<Object> ordered = new ArrayList<>(columns);
-    for (Object partitioning : ScalaValues.toList(ScalaValues.call(plan, "partitioning"))) {
-      Transform transform = (Transform) partitioning;
-      if (!transform.name().equals("identity")) { // such as CLUSTER BY
-        continue;
-      }
-      String name = String.join(".", transform.references()[0].fieldNames());
+    for (String name : namesOf(ScalaValues.toList(ScalaValues.call(plan, "partitioning")))) {
       for (Object column : columns) {
         boolean hasName = (Boolean) conf.resolver().apply(name, (String) ScalaValues.call(column, "name"));
         if (hasName) {
@@ -58,5 +89,17 @@ final class PartitionColumns {
       }
     }
     return ordered;
+  }
+
+  /** Returns the names of the partition columns in a list of Transforms. */
+  private static List<String> namesOf(List<?> partitioning) {
+    List<String> names = new ArrayList<>();
+    for (Object element : partitioning) {
+      Transform transform = (Transform) element;
+      if (transform.name().equals("identity")) { // unlike CLUSTER BY
+        names.add(String.join(".", transform.references()[0].fieldNames()));
+      }
+    }
+    return names;
   }
 }

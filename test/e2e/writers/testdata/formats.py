@@ -102,6 +102,14 @@ def write_tables() -> None:
         expect_provider(table, "delta")
 
 
+def add_columns() -> None:
+    orders("a").write.partitionBy("shop", "day").saveAsTable("widened")
+    spark.sql("ALTER TABLE widened ADD COLUMNS (note STRING, clerk STRING)")
+    spark.sql("ALTER TABLE widened ADD COLUMN till STRING")
+    spark.sql("INSERT INTO widened VALUES (7, 'paid', 'ana', 'first', 'web', 'b')")
+    observe("added columns", spark.table("widened"))
+
+
 def overwrite_tables() -> None:
     spark.conf.set("spark.sql.sources.partitionOverwriteMode", "dynamic")
     orders("c").write.partitionBy("day").saveAsTable("saved", mode="overwrite")
@@ -138,6 +146,7 @@ def write_structs(table: str, column: str) -> None:
             assert has_delta and "Struct fields in another order" in str(error), error
         observe(f"insert {number} into {table}", spark.sql(rows))
     spark.conf.unset("spark.sql.sources.partitionOverwriteMode")
+    spark.sql(f"INSERT INTO {table} SELECT {ordered} AS p, 4 AS k")
     spark.sql(f"INSERT INTO {table} (p, k) SELECT {swapped}, 2")
     spark.sql(f"SELECT {swapped} AS p, 3 AS k").write.partitionBy("k").saveAsTable(table, mode="append")
     observe(table, spark.sql(rows))
@@ -148,7 +157,8 @@ def write_void() -> None:
     try:
         spark.sql("SELECT 1 AS k, NULL AS nothing").write.saveAsTable("untyped")
     except Exception as error:  # noqa: BLE001
-        assert "VOID" in str(error), error
+        assert ("Column type not supported" if has_delta else "VOID") in str(error), error
+        assert not spark.catalog.tableExists("untyped")
     else:
         observe("void", spark.table("untyped"))
 
@@ -214,7 +224,7 @@ def use_delta() -> None:
     expect_provider("replaced", "delta")
 
 
-def insert_by_rules_of_delta() -> None:
+def compare_insert_rules() -> None:
     """Only a table that was created without a format must behave like Parquet."""
     orders("a", "b").write.partitionBy("day").saveAsTable("unspecified")
     spark.table("unspecified").write.partitionBy("day").saveAsTable("of_delta", format="delta")
@@ -229,6 +239,7 @@ def insert_by_rules_of_delta() -> None:
     assert days("unspecified") == ["b", "c"]
     assert days("of_delta") == ["a", "b", "c"]
 
+    # The order of the stored fields depends on the version of Delta Lake. Firesteel must only accept the insert.
     spark.sql("CREATE TABLE delta_points (p STRUCT<x: INT, y: INT>) USING delta")
     spark.sql("INSERT INTO delta_points SELECT named_struct('y', 1, 'x', 1) AS p")
     assert spark.table("delta_points").count() == 1
@@ -250,6 +261,7 @@ def use_delta_for_paths() -> None:
 write_paths()
 write_tables_at_paths()
 write_tables()
+add_columns()
 overwrite_tables()
 write_structs("points", "{}")
 write_structs("nested_points", "map(1, array({}))")
@@ -258,5 +270,5 @@ write_parquet_tables()
 write_streams()
 if has_delta:
     use_delta()
-    insert_by_rules_of_delta()
+    compare_insert_rules()
     use_delta_for_paths()
