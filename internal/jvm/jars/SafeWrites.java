@@ -2,6 +2,7 @@ package firesteel;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Field;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
@@ -19,6 +20,7 @@ import org.apache.parquet.hadoop.ParquetOutputCommitter;
 import org.apache.parquet.hadoop.ParquetOutputFormat;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkContext;
+import org.apache.spark.internal.io.HadoopMapReduceCommitProtocol;
 import org.apache.spark.sql.SparkSessionExtensions;
 import org.apache.spark.sql.execution.datasources.SQLHadoopMapReduceCommitProtocol;
 import scala.runtime.AbstractFunction1;
@@ -170,9 +172,16 @@ public final class SafeWrites extends AbstractFunction1<SparkSessionExtensions, 
       }
     }
 
-    /** Sends Spark's own class to the tasks. */
-    private Object writeReplace() {
-      return new SQLHadoopMapReduceCommitProtocol(jobId, taskOutput, dynamicOverwrite);
+    /**
+     * Sends Spark's own class to the tasks. StageOutput sees only that copy, so it also gets the job's committer, which
+     * names the staging directories. The field is transient, so each task still creates its own.
+     */
+    private Object writeReplace() throws ReflectiveOperationException {
+      Object copy = new SQLHadoopMapReduceCommitProtocol(jobId, taskOutput, dynamicOverwrite);
+      Field committer = HadoopMapReduceCommitProtocol.class.getDeclaredField("committer");
+      committer.setAccessible(true);
+      committer.set(copy, committer.get(this));
+      return copy;
     }
   }
 
