@@ -82,7 +82,7 @@ func TestEveryClientSurvivesEveryFault(t *testing.T) {
 // addCores gives the workers the cores for four servers beside all clients.
 func (c *table) addCores() {
 	for _, h := range c.Hosts {
-		h.Root().Output("echo SPARK_WORKER_CORES=5 >>/etc/firesteel/worker.conf; systemctl restart firesteel-worker")
+		c.run(h.Root(), "echo SPARK_WORKER_CORES=5 >>/etc/firesteel/worker.conf\nsystemctl restart firesteel-worker")
 		c.AwaitHealthy()
 	}
 }
