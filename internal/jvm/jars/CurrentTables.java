@@ -56,6 +56,7 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
       return CurrentDefinitions.install(session);
     });
     extensions.injectResolutionRule(NewTables::new);
+    extensions.injectResolutionRule(DefaultTables::new);
     extensions.injectPreCBORule(RefreshFiles::new);
     extensions.injectCheckRule(session -> plan -> {
       if (plan instanceof WriteToStream) { // Spark does not optimize it

@@ -1,30 +1,75 @@
 package firesteel;
 
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.catalyst.plans.logical.AddColumns;
+import org.apache.spark.sql.catalyst.plans.logical.InsertIntoStatement;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.OverwriteByExpression;
 import org.apache.spark.sql.catalyst.plans.logical.TableSpec;
+import org.apache.spark.sql.catalyst.plans.logical.Union;
 import org.apache.spark.sql.catalyst.plans.logical.V2WriteCommand;
+import org.apache.spark.sql.catalyst.rules.Rule;
 import org.apache.spark.sql.catalyst.trees.TreePattern;
 import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
 import org.apache.spark.sql.internal.SQLConf;
+import scala.Option;
 import scala.runtime.BoxedUnit;
 
 /**
- * Marks the Delta tables that were created without a format. Stock Spark would have created them as Parquet, so an
- * insert must give that result or fail. An insert into any other Delta table follows Delta Lake's own rules.
+ * Marks the Delta tables that were created without a format, and adapts the statements that change them. Stock Spark
+ * would have created them as Parquet, so a statement must give that result or fail. Any other Delta table follows Delta
+ * Lake's own rules.
  */
-final class DefaultTables {
+final class DefaultTables extends Rule<LogicalPlan> {
   /** A table property. Tables store it, so its name must not change. */
   private static final String MARK = "firesteel.defaultFormat";
   /** The position of the properties in TableSpec. */
   private static final int PROPERTIES_OF_SPEC = 0;
 
-  private DefaultTables() {}
+  private final SparkSession session;
+
+  DefaultTables(SparkSession session) {
+    this.session = session;
+  }
+
+  @Override
+  public LogicalPlan apply(LogicalPlan plan) {
+    if (plan instanceof Union && !plan.resolved()) { // a statement can have several INSERTs
+      return plan.mapChildren(this::apply);
+    }
+    if (plan instanceof InsertIntoStatement) {
+      return Overwrites.ofPartition((InsertIntoStatement) plan, session);
+    }
+    if (plan instanceof AddColumns) {
+      return PartitionColumns.keepLast((AddColumns) plan);
+    }
+    return TableCopies.unmark(plan, session);
+  }
 
   /** Returns the definition of a new table with the mark. */
   static TableSpec mark(TableSpec spec) {
     return ScalaValues.with(spec, PROPERTIES_OF_SPEC, ScalaValues.updated(spec.properties(), MARK, "true"));
+  }
+
+  /** Returns a Scala map of properties that overrides the mark of a copied table. */
+  static Object unmark(Object properties) {
+    return ScalaValues.updated(properties, MARK, "false");
+  }
+
+  /** Reports whether a Scala map of properties has any value for the mark. */
+  static boolean setsMark(Object properties) {
+    return markIn(properties).isDefined();
+  }
+
+  /** Reports whether a Scala map of properties marks its table. */
+  static boolean hasMark(Object properties) {
+    return markIn(properties).exists(Boolean::parseBoolean);
+  }
+
+  @SuppressWarnings("unchecked")
+  private static Option<String> markIn(Object properties) {
+    return ((scala.collection.Map<String, String>) properties).get(MARK);
   }
 
   /** Reports whether the target of an insert is resolved, and has the mark. */

@@ -5,13 +5,10 @@ import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.TableIdentifier;
 import org.apache.spark.sql.catalyst.analysis.ResolvedIdentifier;
 import org.apache.spark.sql.catalyst.catalog.CatalogTable;
-import org.apache.spark.sql.catalyst.plans.logical.AddColumns;
-import org.apache.spark.sql.catalyst.plans.logical.InsertIntoStatement;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.ReplaceTable;
 import org.apache.spark.sql.catalyst.plans.logical.ReplaceTableAsSelect;
 import org.apache.spark.sql.catalyst.plans.logical.TableSpec;
-import org.apache.spark.sql.catalyst.plans.logical.Union;
 import org.apache.spark.sql.catalyst.plans.logical.V2CreateTablePlan;
 import org.apache.spark.sql.catalyst.rules.Rule;
 import org.apache.spark.sql.connector.catalog.Identifier;
@@ -50,15 +47,6 @@ final class NewTables extends Rule<LogicalPlan> {
       CreateTable create = (CreateTable) plan;
       CatalogTable table = withStockFormat(create.tableDesc());
       return table == create.tableDesc() ? plan : new CreateTable(table, create.mode(), create.query());
-    }
-    if (plan instanceof Union && !plan.resolved()) { // a statement can have several INSERTs
-      return plan.mapChildren(this::apply);
-    }
-    if (plan instanceof InsertIntoStatement) {
-      return Overwrites.ofPartition((InsertIntoStatement) plan, session);
-    }
-    if (plan instanceof AddColumns) {
-      return PartitionColumns.keepLast((AddColumns) plan);
     }
     boolean createsTable = plan instanceof V2CreateTablePlan && plan.childrenResolved();
     if (!createsTable || !(plan.productElement(TablePlans.SPEC) instanceof TableSpec)) {

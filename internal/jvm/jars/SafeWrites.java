@@ -139,6 +139,8 @@ public final class SafeWrites extends AbstractFunction1<SparkSessionExtensions, 
     private final String jobId;
     private final boolean dynamicOverwrite;
     private String taskOutput;
+    /** The job's committer if this class has not replaced it, or else null. */
+    private OutputCommitter keptCommitter;
 
     public Protocol(String jobId, String path, boolean dynamicOverwrite) {
       super(jobId, path, dynamicOverwrite);
@@ -155,6 +157,7 @@ public final class SafeWrites extends AbstractFunction1<SparkSessionExtensions, 
           || stock.getClass() == ParquetOutputCommitter.class
               && ParquetOutputFormat.getJobSummaryLevel(conf) == ParquetOutputFormat.JobSummaryLevel.NONE;
       if (!onlyMovesFiles) {
+        keptCommitter = stock;
         return stock;
       }
       try {
@@ -173,14 +176,16 @@ public final class SafeWrites extends AbstractFunction1<SparkSessionExtensions, 
     }
 
     /**
-     * Sends Spark's own class to the tasks. StageOutput sees only that copy, so it also gets the job's committer, which
-     * names the staging directories. The field is transient, so each task still creates its own.
+     * Sends Spark's own class to the tasks. StageOutput sees only that copy, so it also gets a kept committer, which
+     * may stage outside the output. The field is transient, so each task still creates its own.
      */
     private Object writeReplace() throws ReflectiveOperationException {
       Object copy = new SQLHadoopMapReduceCommitProtocol(jobId, taskOutput, dynamicOverwrite);
-      Field committer = HadoopMapReduceCommitProtocol.class.getDeclaredField("committer");
-      committer.setAccessible(true);
-      committer.set(copy, committer.get(this));
+      if (keptCommitter != null) {
+        Field committer = HadoopMapReduceCommitProtocol.class.getDeclaredField("committer");
+        committer.setAccessible(true);
+        committer.set(copy, keptCommitter);
+      }
       return copy;
     }
   }

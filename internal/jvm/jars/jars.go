@@ -81,7 +81,7 @@ var (
 		Helpers: "AbandonedStaging CheckedListings ClassFiles ColumnTypes CurrentDefinitions CurrentTables " +
 			"DefaultFormat DefaultTables DeltaDirectories DeltaOnFiles DeltaOnS3 DeniedPaths LocalMaster NewTables " +
 			"Overwrites PartitionColumns SafeWrites ScalaValues SharedPathsProbe StageOutput StreamCheckpoints " +
-			"StreamRecord StreamsToTables TableLocations TablePlans"}
+			"StreamRecord StreamsToTables TableCopies TableLocations TablePlans"}
 
 	// All lists the jars for the generator and the test.
 	All = []Jar{Canary, Catalog, Connect, HadoopFetch, History, Loan, Loss, Packages, Resolver, Storage,

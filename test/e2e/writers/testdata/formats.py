@@ -130,20 +130,20 @@ def write_structs(table: str, column: str) -> None:
     ordered = column.format("named_struct('x', 1, 'y', 2)")
     swapped = column.format("named_struct('y', 1, 'x', 2)")
     spark.sql(f"CREATE TABLE {table} PARTITIONED BY (k) AS SELECT {ordered} AS p, 1 AS k")
-    rows = f"SELECT DISTINCT to_json(p) AS p, k FROM {table}"
-    query = f"SELECT {swapped} AS p, 1 AS k"
+    rows = f"SELECT to_json(p) AS p, k FROM {table}"
     spark.conf.set("spark.sql.sources.partitionOverwriteMode", "dynamic")
-    inserts: list[Callable[[], object]] = [
-        partial(spark.sql, f"INSERT INTO {table} {query}"),
-        partial(spark.sql, f"INSERT INTO {table} SELECT {swapped} AS other_name, 1"),
-        partial(spark.sql, f"INSERT OVERWRITE {table} {query}"),
-        partial(spark.sql(query).write.insertInto, table, overwrite=True),
+    inserts: list[Callable[[str], object]] = [
+        lambda value: spark.sql(f"INSERT INTO {table} SELECT {value} AS p, 1 AS k"),
+        lambda value: spark.sql(f"INSERT OVERWRITE {table} SELECT {value} AS p, 1 AS k"),
+        lambda value: spark.sql(f"INSERT INTO {table} SELECT {value} AS other_name, 1"),
+        lambda value: spark.sql(f"SELECT {value} AS p, 1 AS k").write.insertInto(table, overwrite=True),
     ]
     for number, insert in enumerate(inserts):
         try:
-            insert()
+            insert(swapped)
         except Exception as error:  # noqa: BLE001
             assert has_delta and "Struct fields in another order" in str(error), error
+            insert(ordered)  # as the error advises
         observe(f"insert {number} into {table}", spark.sql(rows))
     spark.conf.unset("spark.sql.sources.partitionOverwriteMode")
     spark.sql(f"INSERT INTO {table} SELECT {ordered} AS p, 4 AS k")
@@ -245,6 +245,22 @@ def compare_insert_rules() -> None:
     assert spark.table("delta_points").count() == 1
 
 
+def copy_tables() -> None:
+    """A copy must follow Delta Lake's rules if it would use Delta Lake in stock Spark."""
+    spark.sql("CREATE TABLE original (shop STRING, day STRING) PARTITIONED BY (day)")
+    copies = [
+        ("like_parquet", "LIKE original", ["shop", "note", "day"]),
+        ("like_delta", "/* \N{GRINNING FACE} */ LIKE original USING DELTA", ["shop", "day", "note"]),
+        ("cloned", "SHALLOW CLONE original", ["shop", "day", "note"]),
+        ("marked", "SHALLOW CLONE original TBLPROPERTIES (firesteel.defaultFormat = true)", ["shop", "note", "day"]),
+    ]
+    for table, clause, want in copies:
+        spark.sql(f"CREATE TABLE {table} {clause}")
+        spark.sql(f"ALTER TABLE {table} ADD COLUMN note STRING")
+        assert spark.table(table).columns == want, table
+    expect_error(partial(spark.sql, "CREATE TABLE like_csv LIKE original USING csv"), "Format not supported by LIKE")
+
+
 def use_delta_for_paths() -> None:
     """Has the default format of a catalog that 0.9.0 has created."""
     spark.conf.set("spark.sql.sources.default", "delta")
@@ -271,4 +287,5 @@ write_streams()
 if has_delta:
     use_delta()
     compare_insert_rules()
+    copy_tables()
     use_delta_for_paths()

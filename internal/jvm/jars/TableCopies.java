@@ -1,0 +1,98 @@
+package firesteel;
+
+import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.catalyst.analysis.ResolvedTable;
+import org.apache.spark.sql.catalyst.catalog.CatalogTable;
+import org.apache.spark.sql.catalyst.parser.ParseException;
+import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
+import org.apache.spark.sql.catalyst.trees.Origin;
+import org.apache.spark.sql.execution.command.CreateTableLikeCommand;
+import scala.Option;
+
+/**
+ * Keeps the mark of DefaultTables off a copy that would also use Delta Lake in stock Spark. Those copies are a CLONE and
+ * a CREATE TABLE LIKE with USING delta, for which Delta Lake copies all properties.
+ */
+final class TableCopies {
+  // The positions of the fields of Spark's CreateTableLike, which only recent versions have.
+  private static final int SOURCE_OF_LIKE = 1;
+  private static final int PROPERTIES_OF_LIKE = 5;
+  // The positions of the fields of Delta Lake's CreateDeltaTableCommand and CloneTableCommand.
+  private static final int TABLE_OF_CREATE = 0;
+  private static final int QUERY_OF_CREATE = 3;
+  private static final int PROPERTIES_OF_CLONE = 2;
+  /** The position of the properties in CatalogTable. */
+  private static final int PROPERTIES_OF_TABLE = 11;
+
+  private TableCopies() {}
+
+  /** Returns any other plan unchanged. */
+  static LogicalPlan unmark(LogicalPlan plan, SparkSession session) {
+    if (plan.nodeName().equals("CreateTableLike")) {
+      return ofSparkLike(plan);
+    }
+    if (!plan.nodeName().equals("CreateDeltaTableCommand")) {
+      return plan;
+    }
+    Option<?> query = (Option<?>) plan.productElement(QUERY_OF_CREATE);
+    return query.isEmpty() ? ofDeltaLike(plan, session) : ofClone(plan, (LogicalPlan) query.get());
+  }
+
+  private static LogicalPlan ofSparkLike(LogicalPlan like) {
+    Object source = like.productElement(SOURCE_OF_LIKE);
+    boolean copiesMark = source instanceof ResolvedTable && DefaultTables.isMarked(((ResolvedTable) source).table());
+    Option<?> provider = (Option<?>) ScalaValues.call(like, "provider");
+    Object given = like.productElement(PROPERTIES_OF_LIKE);
+    if (!copiesMark || !specifiesDelta(provider) || DefaultTables.setsMark(given)) {
+      return like;
+    }
+    return ScalaValues.with(like, PROPERTIES_OF_LIKE, DefaultTables.unmark(given));
+  }
+
+  private static LogicalPlan ofDeltaLike(LogicalPlan create, SparkSession session) {
+    CatalogTable table = (CatalogTable) create.productElement(TABLE_OF_CREATE);
+    if (!DefaultTables.hasMark(table.properties())) {
+      return create;
+    }
+    CreateTableLikeCommand like = statementOf(create, session);
+    if (!specifiesDelta(like.provider()) || DefaultTables.setsMark(like.properties())) {
+      return create;
+    }
+    CatalogTable unmarked = ScalaValues.with(table, PROPERTIES_OF_TABLE, DefaultTables.unmark(table.properties()));
+    return ScalaValues.with(create, TABLE_OF_CREATE, unmarked);
+  }
+
+  /** Parses the statement again, because Delta Lake has already replaced its plan with one that lacks the format. */
+  private static CreateTableLikeCommand statementOf(LogicalPlan create, SparkSession session) {
+    Origin origin = create.origin();
+    int start = (Integer) origin.startIndex().get();
+    int end = (Integer) origin.stopIndex().get() + 1;
+    String script = origin.sqlText().get();
+    String text = script.substring(script.offsetByCodePoints(0, start), script.offsetByCodePoints(0, end));
+    try {
+      return (CreateTableLikeCommand) session.sessionState().sqlParser().parsePlan(text);
+    } catch (ParseException e) {
+      throw new IllegalStateException("cannot find the format of " + text, e);
+    }
+  }
+
+  private static LogicalPlan ofClone(LogicalPlan create, LogicalPlan clone) {
+    Object source = ScalaValues.call(ScalaValues.call(clone, "sourceTable"), "metadata");
+    Object given = clone.productElement(PROPERTIES_OF_CLONE);
+    if (!DefaultTables.hasMark(ScalaValues.call(source, "configuration")) || DefaultTables.setsMark(given)) {
+      return create;
+    }
+    LogicalPlan unmarked = ScalaValues.with(clone, PROPERTIES_OF_CLONE, DefaultTables.unmark(given));
+    return ScalaValues.with(create, QUERY_OF_CREATE, Option.apply(unmarked));
+  }
+
+  /** Reports whether a LIKE has a format, and rejects any other than Delta Lake. */
+  private static boolean specifiesDelta(Option<?> provider) {
+    if (provider.exists(name -> !"delta".equalsIgnoreCase((String) name))) {
+      throw new IllegalArgumentException("Format not supported by LIKE: the original is a Delta table, so Delta Lake "
+          + "would ignore USING " + provider.get() + ". List the columns instead. See "
+          + "docs/reference/catalogs.md#default-formats.");
+    }
+    return provider.isDefined();
+  }
+}
