@@ -13,7 +13,6 @@ import org.apache.spark.sql.catalyst.trees.TreePattern;
 import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
 import org.apache.spark.sql.internal.SQLConf;
-import scala.Option;
 import scala.runtime.BoxedUnit;
 
 /**
@@ -57,19 +56,10 @@ final class DefaultTables extends Rule<LogicalPlan> {
     return ScalaValues.updated(properties, MARK, "false");
   }
 
-  /** Reports whether a Scala map of properties has any value for the mark. */
-  static boolean setsMark(Object properties) {
-    return markIn(properties).isDefined();
-  }
-
   /** Reports whether a Scala map of properties marks its table. */
-  static boolean hasMark(Object properties) {
-    return markIn(properties).exists(Boolean::parseBoolean);
-  }
-
   @SuppressWarnings("unchecked")
-  private static Option<String> markIn(Object properties) {
-    return ((scala.collection.Map<String, String>) properties).get(MARK);
+  static boolean isMarkedIn(Object properties) {
+    return ((scala.collection.Map<String, String>) properties).get(MARK).exists(Boolean::parseBoolean);
   }
 
   /** Reports whether the target of an insert is resolved, and has the mark. */

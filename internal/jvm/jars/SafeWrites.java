@@ -140,7 +140,7 @@ public final class SafeWrites extends AbstractFunction1<SparkSessionExtensions, 
     private final boolean dynamicOverwrite;
     private String taskOutput;
     /** The job's committer if this class has not replaced it, or else null. */
-    private OutputCommitter keptCommitter;
+    private transient OutputCommitter keptCommitter;
 
     public Protocol(String jobId, String path, boolean dynamicOverwrite) {
       super(jobId, path, dynamicOverwrite);
@@ -177,7 +177,7 @@ public final class SafeWrites extends AbstractFunction1<SparkSessionExtensions, 
 
     /**
      * Sends Spark's own class to the tasks. StageOutput sees only that copy, so it also gets a kept committer, which
-     * may stage outside the output. The field is transient, so each task still creates its own.
+     * may stage outside the output. Spark's field is transient, so each task still creates its own.
      */
     private Object writeReplace() throws ReflectiveOperationException {
       Object copy = new SQLHadoopMapReduceCommitProtocol(jobId, taskOutput, dynamicOverwrite);

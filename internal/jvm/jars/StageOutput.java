@@ -50,7 +50,7 @@ final class StageOutput extends ObjectOutputStream {
   private Configuration write;
   /** The path of the write; empty if it has none. */
   private String output = "";
-  /** The driver's instance, which has the job's committer; null until it is found. */
+  /** Has the job's committer, unless SafeWrites has replaced that with its own; null until it is found. */
   private FileCommitProtocol protocol;
 
   private StageOutput(RDD<?> last) throws IOException {

@@ -7,11 +7,12 @@ import org.apache.spark.sql.catalyst.parser.ParseException;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.trees.Origin;
 import org.apache.spark.sql.execution.command.CreateTableLikeCommand;
+import org.apache.spark.sql.internal.VariableSubstitution;
 import scala.Option;
 
 /**
- * Keeps the mark of DefaultTables off a copy that would also use Delta Lake in stock Spark. Those copies are a CLONE and
- * a CREATE TABLE LIKE with USING delta, for which Delta Lake copies all properties.
+ * Keeps the mark of DefaultTables off a copy that would also use Delta Lake in stock Spark. Those copies are a CLONE
+ * and a CREATE TABLE LIKE with USING delta, for which Delta Lake copies all properties.
  */
 final class TableCopies {
   // The positions of the fields of Spark's CreateTableLike, which only recent versions have.
@@ -26,7 +27,7 @@ final class TableCopies {
 
   private TableCopies() {}
 
-  /** Returns any other plan unchanged. */
+  /** Returns a plan that creates such a copy without the mark, or any other plan unchanged. */
   static LogicalPlan unmark(LogicalPlan plan, SparkSession session) {
     if (plan.nodeName().equals("CreateTableLike")) {
       return ofSparkLike(plan);
@@ -41,9 +42,13 @@ final class TableCopies {
   private static LogicalPlan ofSparkLike(LogicalPlan like) {
     Object source = like.productElement(SOURCE_OF_LIKE);
     boolean copiesMark = source instanceof ResolvedTable && DefaultTables.isMarked(((ResolvedTable) source).table());
+    if (!copiesMark) {
+      return like;
+    }
     Option<?> provider = (Option<?>) ScalaValues.call(like, "provider");
+    checkFormat(provider);
     Object given = like.productElement(PROPERTIES_OF_LIKE);
-    if (!copiesMark || !specifiesDelta(provider) || DefaultTables.setsMark(given)) {
+    if (provider.isEmpty() || DefaultTables.isMarkedIn(given)) {
       return like;
     }
     return ScalaValues.with(like, PROPERTIES_OF_LIKE, DefaultTables.unmark(given));
@@ -51,11 +56,12 @@ final class TableCopies {
 
   private static LogicalPlan ofDeltaLike(LogicalPlan create, SparkSession session) {
     CatalogTable table = (CatalogTable) create.productElement(TABLE_OF_CREATE);
-    if (!DefaultTables.hasMark(table.properties())) {
+    if (!DefaultTables.isMarkedIn(table.properties())) {
       return create;
     }
     CreateTableLikeCommand like = statementOf(create, session);
-    if (!specifiesDelta(like.provider()) || DefaultTables.setsMark(like.properties())) {
+    checkFormat(like.provider());
+    if (like.provider().isEmpty() || DefaultTables.isMarkedIn(like.properties())) {
       return create;
     }
     CatalogTable unmarked = ScalaValues.with(table, PROPERTIES_OF_TABLE, DefaultTables.unmark(table.properties()));
@@ -67,7 +73,8 @@ final class TableCopies {
     Origin origin = create.origin();
     int start = (Integer) origin.startIndex().get();
     int end = (Integer) origin.stopIndex().get() + 1;
-    String script = origin.sqlText().get();
+    // The indices count the code points of the text after Spark has substituted its variables.
+    String script = new VariableSubstitution().substitute(origin.sqlText().get());
     String text = script.substring(script.offsetByCodePoints(0, start), script.offsetByCodePoints(0, end));
     try {
       return (CreateTableLikeCommand) session.sessionState().sqlParser().parsePlan(text);
@@ -79,20 +86,19 @@ final class TableCopies {
   private static LogicalPlan ofClone(LogicalPlan create, LogicalPlan clone) {
     Object source = ScalaValues.call(ScalaValues.call(clone, "sourceTable"), "metadata");
     Object given = clone.productElement(PROPERTIES_OF_CLONE);
-    if (!DefaultTables.hasMark(ScalaValues.call(source, "configuration")) || DefaultTables.setsMark(given)) {
+    if (!DefaultTables.isMarkedIn(ScalaValues.call(source, "configuration")) || DefaultTables.isMarkedIn(given)) {
       return create;
     }
     LogicalPlan unmarked = ScalaValues.with(clone, PROPERTIES_OF_CLONE, DefaultTables.unmark(given));
     return ScalaValues.with(create, QUERY_OF_CREATE, Option.apply(unmarked));
   }
 
-  /** Reports whether a LIKE has a format, and rejects any other than Delta Lake. */
-  private static boolean specifiesDelta(Option<?> provider) {
+  /** Rejects a LIKE that specifies another format than Delta Lake. */
+  private static void checkFormat(Option<?> provider) {
     if (provider.exists(name -> !"delta".equalsIgnoreCase((String) name))) {
       throw new IllegalArgumentException("Format not supported by LIKE: the original is a Delta table, so Delta Lake "
           + "would ignore USING " + provider.get() + ". List the columns instead. See "
           + "docs/reference/catalogs.md#default-formats.");
     }
-    return provider.isDefined();
   }
 }

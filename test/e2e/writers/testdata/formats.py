@@ -139,10 +139,12 @@ def write_structs(table: str, column: str) -> None:
         lambda value: spark.sql(f"SELECT {value} AS p, 1 AS k").write.insertInto(table, overwrite=True),
     ]
     for number, insert in enumerate(inserts):
+        before = sorted(spark.sql(rows).collect())
         try:
             insert(swapped)
         except Exception as error:  # noqa: BLE001
             assert has_delta and "Struct fields in another order" in str(error), error
+            assert sorted(spark.sql(rows).collect()) == before
             insert(ordered)  # as the error advises
         observe(f"insert {number} into {table}", spark.sql(rows))
     spark.conf.unset("spark.sql.sources.partitionOverwriteMode")
@@ -248,11 +250,16 @@ def compare_insert_rules() -> None:
 def copy_tables() -> None:
     """A copy must follow Delta Lake's rules if it would use Delta Lake in stock Spark."""
     spark.sql("CREATE TABLE original (shop STRING, day STRING) PARTITIONED BY (day)")
+    spark.conf.set("source", "default.original")
+    as_parquet = ["shop", "note", "day"]
+    as_delta = ["shop", "day", "note"]
+    marked = "TBLPROPERTIES (firesteel.defaultFormat = true)"
     copies = [
-        ("like_parquet", "LIKE original", ["shop", "note", "day"]),
-        ("like_delta", "/* \N{GRINNING FACE} */ LIKE original USING DELTA", ["shop", "day", "note"]),
-        ("cloned", "SHALLOW CLONE original", ["shop", "day", "note"]),
-        ("marked", "SHALLOW CLONE original TBLPROPERTIES (firesteel.defaultFormat = true)", ["shop", "note", "day"]),
+        ("like_default", "LIKE original", as_parquet),
+        ("like_delta", "/* \N{GRINNING FACE} */ LIKE ${source} USING DELTA", as_delta),
+        ("like_marked", f"LIKE original USING delta {marked}", as_parquet),
+        ("cloned", "SHALLOW CLONE original", as_delta),
+        ("cloned_marked", f"SHALLOW CLONE original {marked}", as_parquet),
     ]
     for table, clause, want in copies:
         spark.sql(f"CREATE TABLE {table} {clause}")
