@@ -45,7 +45,7 @@ final class ColumnTypes {
     if (reordersFields(given, stored, conf)) {
       throw new IllegalArgumentException("Struct fields in another order: the column " + column.name()
           + " has the type " + stored.sql() + ", and the query has " + given.sql() + ". Select the fields in the "
-          + "table's order. See docs/reference/catalogs.md#default-formats.");
+          + "table's order. " + DefaultFormat.MANUAL);
     }
   }
 

@@ -21,6 +21,9 @@ import org.apache.spark.sql.util.CaseInsensitiveStringMap;
  */
 @SuppressWarnings("serial")
 public final class DefaultFormat extends ParquetFileFormat implements TableProvider {
+  /** The last sentence of each error about the default format. */
+  static final String MANUAL = "See docs/reference/catalogs.md#default-formats.";
+
   /** Reports whether a provider is this class, which means that a statement has specified none. */
   static boolean isDefault(String provider) {
     return DefaultFormat.class.getName().equals(provider);
@@ -28,8 +31,7 @@ public final class DefaultFormat extends ParquetFileFormat implements TableProvi
 
   /** Returns the error for a statement that must specify its format. */
   static RuntimeException notSufficient(String reason) {
-    return new IllegalArgumentException("Table format required: " + reason + " with format() or USING. See "
-        + "docs/reference/catalogs.md#default-formats.");
+    return new IllegalArgumentException("Table format required: " + reason + " with format() or USING. " + MANUAL);
   }
 
   /** Spark ignores a TableProvider whose name is in spark.sql.sources.useV1SourceList, as "parquet" is. */

@@ -31,7 +31,6 @@ final class DeltaDirectories {
   private static final String LOG = "_delta_log";
   /** Bounds the requests for one read, whose wildcard can match thousands of directories. */
   private static final int MAX_DIRECTORIES = 16;
-  private static final String MANUAL = " See docs/reference/catalogs.md#default-formats.";
 
   private final SparkSession session;
   private Configuration hadoop; // most statements need none, and it is a copy
@@ -42,14 +41,25 @@ final class DeltaDirectories {
 
   /** Checks the statement's plan. */
   void check(LogicalPlan plan) {
-    String format = session.sessionState().conf().defaultDataSourceName();
-    if (!format.equalsIgnoreCase("delta") && !DefaultFormat.isDefault(format)) {
+    if (!createsDeltaTables()) {
       return;
     }
     plan.foreach(node -> {
       checkNode(node);
       return BoxedUnit.UNIT;
     });
+  }
+
+  /** Checks the Parquet source of a CLONE, which is not a node of the plan. */
+  void checkClone(Path source) {
+    if (createsDeltaTables()) {
+      checkRead(tableDirectory(source));
+    }
+  }
+
+  private boolean createsDeltaTables() {
+    String format = session.sessionState().conf().defaultDataSourceName();
+    return format.equalsIgnoreCase("delta") || DefaultFormat.isDefault(format);
   }
 
   private void checkNode(LogicalPlan plan) {
@@ -114,7 +124,7 @@ final class DeltaDirectories {
     Path dir = tableDirectory(output);
     if (hasLog(dir)) {
       throw new IllegalArgumentException("Files written to a Delta table: the table in " + dir + " would lack their "
-          + "rows. Write with format(\"delta\"), or first delete that directory." + MANUAL);
+          + "rows. Write with format(\"delta\"), or first delete that directory. " + DefaultFormat.MANUAL);
     }
   }
 
@@ -123,7 +133,8 @@ final class DeltaDirectories {
     // A concurrent first write creates the log before its files, so the log is checked again.
     if (!hasLog(dir) && hasParquetFiles(dir) && !hasLog(dir)) {
       throw new IllegalArgumentException("Parquet directory written as Delta: a Delta table in " + dir + " would lack "
-          + "its existing rows. Write with format(\"parquet\"), or first run CONVERT TO DELTA." + MANUAL);
+          + "its existing rows. Write with format(\"parquet\"), or first run CONVERT TO DELTA. "
+          + DefaultFormat.MANUAL);
     }
   }
 
@@ -141,7 +152,7 @@ final class DeltaDirectories {
     if (hasLog(dir)) {
       throw new IllegalArgumentException("Delta table read as Parquet: " + dir + " also has the files of deleted and "
           + "overwritten rows. Read it with spark.read.format(\"delta\").load(PATH), or write it with "
-          + "format(\"parquet\")." + MANUAL);
+          + "format(\"parquet\"). " + DefaultFormat.MANUAL);
     }
   }
 

@@ -51,7 +51,7 @@ final class Overwrites {
     if (isPartitioned && "dynamic".equalsIgnoreCase(toMap(overwrite.writeOptions()).get(PARTITION_MODE))) {
       throw new IllegalArgumentException("Option not supported by insertInto: stock Spark ignores " + PARTITION_MODE
           + " and replaces all partitions. Remove the option, and set spark.sql.sources." + PARTITION_MODE
-          + "=dynamic to keep the other partitions. See docs/reference/catalogs.md#default-formats.");
+          + "=dynamic to keep the other partitions. " + DefaultFormat.MANUAL);
     }
   }
 

@@ -10,6 +10,7 @@ import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.Project;
 import org.apache.spark.sql.catalyst.plans.logical.QualifiedColType;
 import org.apache.spark.sql.connector.catalog.Table;
+import org.apache.spark.sql.connector.catalog.TableChange.After;
 import org.apache.spark.sql.connector.catalog.TableChange.ColumnPosition;
 import org.apache.spark.sql.connector.expressions.Transform;
 import org.apache.spark.sql.internal.SQLConf;
@@ -41,13 +42,13 @@ final class PartitionColumns {
     return ScalaValues.with(plan, TablePlans.COLUMNS, ScalaValues.toSeq(ordered));
   }
 
-  /** Returns a plan that adds its columns before the partition columns, unless the statement places them. */
+  /** Returns a plan that adds its columns after the other columns, but before the partition columns. */
   static LogicalPlan keepLast(AddColumns add) {
     if (!(add.table() instanceof ResolvedTable)) {
       return add;
     }
     Table table = ((ResolvedTable) add.table()).table();
-    if (!DefaultTables.isMarked(table) || table.partitioning().length == 0) {
+    if (!DefaultTables.isMarked(table)) {
       return add;
     }
     List<String> dataColumns = new ArrayList<>(Arrays.asList(table.schema().fieldNames()));
@@ -56,7 +57,8 @@ final class PartitionColumns {
     List<QualifiedColType> placed = new ArrayList<>();
     for (Object added : ScalaValues.toList(add.productElement(ADDED_COLUMNS))) {
       QualifiedColType column = (QualifiedColType) added;
-      if (column.path().isEmpty() && column.position().isEmpty()) {
+      if (column.path().isEmpty()) {
+        checkPlace(column, previous);
         ResolvedFieldPosition place = new ResolvedFieldPosition(ColumnPosition.after(previous));
         column = ScalaValues.with(column, PLACE_OF_COLUMN, Option.apply(place));
         previous = column.colName();
@@ -64,6 +66,20 @@ final class PartitionColumns {
       placed.add(column);
     }
     return ScalaValues.with(add, ADDED_COLUMNS, ScalaValues.toSeq(placed));
+  }
+
+  /** Rejects a FIRST or an AFTER that would have an effect, since stock Spark ignores both for Parquet. */
+  private static void checkPlace(QualifiedColType column, String previous) {
+    if (column.position().isEmpty()) {
+      return;
+    }
+    Object place = ScalaValues.call(column.position().get(), "position");
+    boolean isLast = place instanceof After && ((After) place).column().equalsIgnoreCase(previous);
+    if (!isLast) {
+      throw new IllegalArgumentException("Position not supported by ADD COLUMNS: stock Spark ignores it, and adds "
+          + column.colName() + " after " + previous + ". Remove FIRST or AFTER, and then move the column with ALTER "
+          + "COLUMN. " + DefaultFormat.MANUAL);
+    }
   }
 
   private static LogicalPlan moveInQuery(LogicalPlan plan, SQLConf conf) {

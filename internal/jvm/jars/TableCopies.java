@@ -1,9 +1,10 @@
 package firesteel;
 
+import org.apache.hadoop.fs.Path;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.analysis.ResolvedTable;
+import org.apache.spark.sql.catalyst.catalog.CatalogStorageFormat;
 import org.apache.spark.sql.catalyst.catalog.CatalogTable;
-import org.apache.spark.sql.catalyst.parser.ParseException;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.trees.Origin;
 import org.apache.spark.sql.execution.command.CreateTableLikeCommand;
@@ -12,7 +13,8 @@ import scala.Option;
 
 /**
  * Keeps the mark of DefaultTables off a copy that would also use Delta Lake in stock Spark. Those copies are a CLONE
- * and a CREATE TABLE LIKE with USING delta, for which Delta Lake copies all properties.
+ * and a CREATE TABLE LIKE with USING delta, for which Delta Lake copies all properties. Rejects a copy that Delta Lake
+ * would give another format or other rows than in stock Spark.
  */
 final class TableCopies {
   // The positions of the fields of Spark's CreateTableLike, which only recent versions have.
@@ -36,7 +38,7 @@ final class TableCopies {
       return plan;
     }
     Option<?> query = (Option<?>) plan.productElement(QUERY_OF_CREATE);
-    return query.isEmpty() ? ofDeltaLike(plan, session) : ofClone(plan, (LogicalPlan) query.get());
+    return query.isEmpty() ? ofDeltaLike(plan, session) : ofClone(plan, (LogicalPlan) query.get(), session);
   }
 
   private static LogicalPlan ofSparkLike(LogicalPlan like) {
@@ -46,7 +48,8 @@ final class TableCopies {
       return like;
     }
     Option<?> provider = (Option<?>) ScalaValues.call(like, "provider");
-    checkFormat(provider);
+    Option<?> location = (Option<?>) ScalaValues.call(like, "location");
+    checkFormat(provider, (Option<?>) ScalaValues.call(like, "serdeInfo"), location);
     Object given = like.productElement(PROPERTIES_OF_LIKE);
     if (provider.isEmpty() || DefaultTables.isMarkedIn(given)) {
       return like;
@@ -60,7 +63,8 @@ final class TableCopies {
       return create;
     }
     CreateTableLikeCommand like = statementOf(create, session);
-    checkFormat(like.provider());
+    CatalogStorageFormat storage = like.fileFormat();
+    checkFormat(like.provider(), storage.inputFormat(), storage.locationUri());
     if (like.provider().isEmpty() || DefaultTables.isMarkedIn(like.properties())) {
       return create;
     }
@@ -76,29 +80,31 @@ final class TableCopies {
     // The indices count the code points of the text after Spark has substituted its variables.
     String script = new VariableSubstitution().substitute(origin.sqlText().get());
     String text = script.substring(script.offsetByCodePoints(0, start), script.offsetByCodePoints(0, end));
-    try {
-      return (CreateTableLikeCommand) session.sessionState().sqlParser().parsePlan(text);
-    } catch (ParseException e) {
-      throw new IllegalStateException("cannot find the format of " + text, e);
-    }
+    return (CreateTableLikeCommand) DefaultTables.parse(text, session);
   }
 
-  private static LogicalPlan ofClone(LogicalPlan create, LogicalPlan clone) {
-    Object source = ScalaValues.call(ScalaValues.call(clone, "sourceTable"), "metadata");
+  private static LogicalPlan ofClone(LogicalPlan create, LogicalPlan clone, SparkSession session) {
+    Object source = ScalaValues.call(clone, "sourceTable");
+    if (source.getClass().getSimpleName().equals("CloneParquetSource")) {
+      new DeltaDirectories(session).checkClone((Path) ScalaValues.call(source, "dataPath"));
+      return create;
+    }
+    Object copied = ScalaValues.call(ScalaValues.call(source, "metadata"), "configuration");
     Object given = clone.productElement(PROPERTIES_OF_CLONE);
-    if (!DefaultTables.isMarkedIn(ScalaValues.call(source, "configuration")) || DefaultTables.isMarkedIn(given)) {
+    if (!DefaultTables.isMarkedIn(copied) || DefaultTables.isMarkedIn(given)) {
       return create;
     }
     LogicalPlan unmarked = ScalaValues.with(clone, PROPERTIES_OF_CLONE, DefaultTables.unmark(given));
     return ScalaValues.with(create, QUERY_OF_CREATE, Option.apply(unmarked));
   }
 
-  /** Rejects a LIKE that specifies another format than Delta Lake. */
-  private static void checkFormat(Option<?> provider) {
-    if (provider.exists(name -> !"delta".equalsIgnoreCase((String) name))) {
-      throw new IllegalArgumentException("Format not supported by LIKE: the original is a Delta table, so Delta Lake "
-          + "would ignore USING " + provider.get() + ". List the columns instead. See "
-          + "docs/reference/catalogs.md#default-formats.");
+  /** Rejects a LIKE whose table must not use Delta Lake. The arguments are its USING, STORED AS and LOCATION. */
+  private static void checkFormat(Option<?> provider, Option<?> hiveFormat, Option<?> location) {
+    boolean hasOtherProvider = provider.exists(name -> !"delta".equalsIgnoreCase((String) name));
+    boolean isParquetAtPath = provider.isEmpty() && location.isDefined();
+    if (hasOtherProvider || hiveFormat.isDefined() || isParquetAtPath) {
+      throw new IllegalArgumentException("Format not supported by LIKE: the original is a Delta table, so the new "
+          + "table would be one too. Specify USING delta, or list the columns. " + DefaultFormat.MANUAL);
     }
   }
 }

@@ -265,7 +265,35 @@ def copy_tables() -> None:
         spark.sql(f"CREATE TABLE {table} {clause}")
         spark.sql(f"ALTER TABLE {table} ADD COLUMN note STRING")
         assert spark.table(table).columns == want, table
-    expect_error(partial(spark.sql, "CREATE TABLE like_csv LIKE original USING csv"), "Format not supported by LIKE")
+    for clause in ["USING csv", "STORED AS ORC", f"LOCATION '{here}/like'"]:
+        expect_error(partial(spark.sql, "CREATE TABLE rejected LIKE original " + clause), "not supported by LIKE")
+    spark.sql("INSERT INTO original VALUES ('web', 'a')")
+    location = spark.sql("DESCRIBE DETAIL original").collect()[0].location
+    expect_error(partial(spark.sql, f"CREATE TABLE rejected SHALLOW CLONE parquet.`{location}`"), "read as Parquet")
+
+
+def convert_tables() -> None:
+    """A converted table must follow Delta Lake's rules, whatever its format was."""
+    for table, using in [("from_default", ""), ("from_parquet", "USING parquet")]:
+        spark.sql(f"CREATE TABLE {table} {using} PARTITIONED BY (day) AS SELECT 'web' AS shop, 'a' AS day")
+        spark.sql(f"CONVERT TO DELTA {table}")
+        spark.sql(f"CONVERT TO DELTA {table}")
+        spark.sql(f"ALTER TABLE {table} ADD COLUMN note STRING")
+        assert [tuple(row) for row in spark.table(table).collect()] == [("web", "a", None)], table
+    spark.range(1).write.parquet(str(here / "converted"))
+    spark.sql(f"CONVERT TO DELTA parquet.`{here}/converted`")
+    assert spark.read.load(str(here / "converted"), format="delta").count() == 1
+
+
+def place_columns() -> None:
+    """Stock Spark ignores the position of a new column."""
+    spark.sql("CREATE TABLE placed (shop STRING, day STRING)")
+    for position in ["FIRST", "AFTER shop"]:
+        expect_error(partial(spark.sql, "ALTER TABLE placed ADD COLUMN note STRING " + position), "Position not")
+    spark.sql("ALTER TABLE placed ADD COLUMN note STRING AFTER Day")
+    spark.sql("ALTER TABLE placed ADD COLUMNS (clerk STRING, till STRING)")
+    spark.sql("ALTER TABLE placed ALTER COLUMN note FIRST")
+    assert spark.table("placed").columns == ["note", "shop", "day", "clerk", "till"]
 
 
 def use_delta_for_paths() -> None:
@@ -295,4 +323,6 @@ if has_delta:
     use_delta()
     compare_insert_rules()
     copy_tables()
+    convert_tables()
+    place_columns()
     use_delta_for_paths()
