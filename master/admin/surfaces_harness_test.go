@@ -22,6 +22,7 @@ import (
 	"github.com/firesteel/firesteel/internal/utilization"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/master/admin"
+	"github.com/firesteel/firesteel/master/schedules"
 	"github.com/firesteel/firesteel/master/web"
 	"github.com/firesteel/firesteel/master/web/httpapi"
 	"github.com/firesteel/firesteel/master/web/ui"
@@ -100,6 +101,7 @@ func (s *surfaces) serveGRPC(server *admin.Server) {
 			return next(access.WithCaller(ctx, s.caller.Load()), request)
 		}))
 	clusterpb.RegisterAdminServer(g, server)
+	clusterpb.RegisterSchedulesServer(g, schedules.Server{Cluster: server.Cluster()}) // explain accepts a schedule
 	go func() { _ = g.Serve(listener) }() // ends with Stop
 	s.t.Cleanup(g.Stop)
 	s.address = listener.Addr().String()

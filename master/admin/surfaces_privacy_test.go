@@ -71,7 +71,8 @@ func checkPrivacy(s *surfaces) {
 		{access.Caller{User: "friend", Role: fsm.RoleViewer, Managed: true}, true},
 		{access.Caller{User: "member", Groups: []string{"team"}, Role: fsm.RoleSubmitter, Managed: true}, true},
 		{access.Caller{User: "oncall", Role: fsm.RoleOperator, Managed: true}, true},
-		{access.Caller{User: "token", Role: fsm.RoleViewer}, true},
+		{access.Caller{User: "shipper", Role: fsm.RoleOperator}, true},
+		{access.Caller{User: "token", Role: fsm.RoleViewer}, false},
 		{access.Caller{User: "bob", Groups: []string{"other"}, Role: fsm.RoleSubmitter, Managed: true}, false},
 		{access.Caller{User: "root", Role: fsm.RoleSubmitter, Managed: true}, false}, // only the Spark user
 	} {
