@@ -101,7 +101,8 @@ func (s *surfaces) serveGRPC(server *admin.Server) {
 			return next(access.WithCaller(ctx, s.caller.Load()), request)
 		}))
 	clusterpb.RegisterAdminServer(g, server)
-	clusterpb.RegisterSchedulesServer(g, schedules.Server{Cluster: server.Cluster()}) // explain accepts a schedule
+	// clusterctl explain also looks for a schedule of the given name.
+	clusterpb.RegisterSchedulesServer(g, schedules.Server{Cluster: server.Cluster()})
 	go func() { _ = g.Serve(listener) }() // ends with Stop
 	s.t.Cleanup(g.Stop)
 	s.address = listener.Addr().String()
