@@ -4,6 +4,7 @@ package clients
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/test/harness/proc"
 	"github.com/firesteel/firesteel/test/harness/reference"
@@ -159,7 +161,7 @@ func (c *table) upgrade() {
 
 // checkResults checks that each step and each due time appears once, in order.
 func (c *table) checkResults() {
-	lastDue := time.Now().UTC().Format("2006-01-02T15:04")
+	lastDue := time.Now().Truncate(time.Minute)
 	scope.Must(c, os.WriteFile(filepath.Join(c.signals, "stop"), nil, 0o644))
 	ctx, cancel := context.WithTimeout(c.Context(), patience)
 	defer cancel()
@@ -178,17 +180,50 @@ func (c *table) checkResults() {
 			}
 		}
 	}
-	path := filepath.Join(c.signals, "runs")
-	c.eventually("the run of "+lastDue, func() bool { return strings.Contains(read(path), lastDue) })
-	runs := strings.Fields(read(path))
-	first, err := time.Parse(time.RFC3339, runs[0])
-	scope.Must(c, err)
-	if first.After(c.scheduled.Add(time.Minute)) {
-		c.Errorf("the schedule of %v has first run at %v", c.scheduled, first)
+	c.checkRuns(lastDue)
+}
+
+// checkRuns waits until the schedule has reached a due time, and checks that it has run for each minute once. A run
+// can take longer than a minute on a slow host. Only the minutes that were due before its end may then be missed.
+func (c *table) checkRuns(lastDue time.Time) {
+	var dues []time.Time
+	c.eventually("the run of "+lastDue.String(), func() bool {
+		dues = c.readDueTimes()
+		return len(dues) > 0 && !dues[len(dues)-1].Before(lastDue)
+	})
+	if dues[0].After(c.scheduled.Add(time.Minute)) {
+		c.Errorf("the schedule of %v has first run at %v", c.scheduled, dues[0])
 	}
-	for i, run := range runs {
-		if due, _ := time.Parse(time.RFC3339, run); due.Sub(first) != time.Duration(i)*time.Minute {
-			c.Fatalf("the schedule has run for %v, want each minute once", runs)
+	var schedule view.Schedule
+	scope.Must(c, json.Unmarshal([]byte(c.run(c.Ana, "clusterctl schedule show minutely -o json")), &schedule))
+	records := map[int64]view.ScheduleRun{}
+	for _, run := range schedule.Runs {
+		records[int64(run.Due)] = run
+	}
+	for i := 1; i < len(dues); i++ {
+		previous := dues[i-1]
+		missed := int32(dues[i].Sub(previous).Minutes()) - 1
+		if missed == 0 {
+			continue
 		}
+		ended := time.UnixMilli(int64(records[previous.UnixMilli()].Ended))
+		hasOverlapped := missed > 0 && ended.After(dues[i].Add(-time.Minute))
+		isReported := records[previous.Add(time.Minute).UnixMilli()].Missed == missed
+		if !hasOverlapped || !isReported {
+			c.Fatalf("the run for %v follows that for %v, want each minute once:\n%+v", dues[i], previous,
+				schedule.Runs)
+		}
+		c.Logf("the run for %v has lasted until %v", previous, ended.UTC())
 	}
+}
+
+// readDueTimes returns the due times that the schedule's runs have written, in their order.
+func (c *table) readDueTimes() []time.Time {
+	var dues []time.Time
+	for _, field := range strings.Fields(read(filepath.Join(c.signals, "runs"))) {
+		due, err := time.Parse(time.RFC3339, field)
+		scope.Must(c, err)
+		dues = append(dues, due)
+	}
+	return dues
 }

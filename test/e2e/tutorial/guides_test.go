@@ -123,7 +123,7 @@ func (r *team) receiveMessage(w http.ResponseWriter, request *http.Request) {
 // awaitMessage returns the webhook's next message about an event. Earlier messages may be repeated.
 func (r *team) awaitMessage(event string) webhookMessage {
 	r.Helper()
-	for timeout := time.After(patience); ; {
+	for timeout := time.After(2 * patience); ; { // the message follows a whole run
 		select {
 		case m := <-r.messages:
 			r.Logf("webhook: %s", m.Text)
