@@ -39,7 +39,7 @@ import scala.runtime.BoxedUnit;
  * is optimized. Spark has substituted the user's cached plans by then, so those keep their rows.
  *
  * <p>Delta Lake looks up its current snapshot itself, and so does Iceberg with the settings of a team catalog. This
- * extension also installs what else such a catalog needs: NewTables, DefaultTables, StreamsToTables and
+ * extension also installs what else such a catalog needs: NewTables, DefaultTables, Conversions, StreamsToTables and
  * DeltaDirectories.
  */
 public final class CurrentTables extends AbstractFunction1<SparkSessionExtensions, BoxedUnit> {
@@ -57,6 +57,7 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
     });
     extensions.injectResolutionRule(NewTables::new);
     extensions.injectResolutionRule(DefaultTables::new);
+    extensions.injectResolutionRule(Conversions::new);
     extensions.injectPreCBORule(RefreshFiles::new);
     extensions.injectCheckRule(session -> plan -> {
       if (plan instanceof WriteToStream) { // Spark does not optimize it

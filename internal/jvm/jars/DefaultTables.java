@@ -1,14 +1,10 @@
 package firesteel;
 
 import org.apache.spark.sql.SparkSession;
-import org.apache.spark.sql.catalyst.TableIdentifier;
-import org.apache.spark.sql.catalyst.analysis.ResolvedTable;
-import org.apache.spark.sql.catalyst.parser.ParseException;
 import org.apache.spark.sql.catalyst.plans.logical.AddColumns;
 import org.apache.spark.sql.catalyst.plans.logical.InsertIntoStatement;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.OverwriteByExpression;
-import org.apache.spark.sql.catalyst.plans.logical.SetTableProperties;
 import org.apache.spark.sql.catalyst.plans.logical.TableSpec;
 import org.apache.spark.sql.catalyst.plans.logical.Union;
 import org.apache.spark.sql.catalyst.plans.logical.V2WriteCommand;
@@ -26,7 +22,7 @@ import scala.runtime.BoxedUnit;
  */
 final class DefaultTables extends Rule<LogicalPlan> {
   /** A table property. Tables store it, so its name must not change. */
-  private static final String MARK = "firesteel.defaultFormat";
+  static final String MARK = "firesteel.defaultFormat";
   /** The position of the properties in TableSpec. */
   private static final int PROPERTIES_OF_SPEC = 0;
 
@@ -47,32 +43,7 @@ final class DefaultTables extends Rule<LogicalPlan> {
     if (plan instanceof AddColumns) {
       return PartitionColumns.keepLast((AddColumns) plan);
     }
-    if (plan.nodeName().equals("ConvertToDeltaCommand")) {
-      return convert(plan);
-    }
     return TableCopies.unmark(plan, session);
-  }
-
-  /** Replaces a CONVERT TO DELTA, which would not change a marked table, with a plan that removes the mark. */
-  private LogicalPlan convert(LogicalPlan convert) {
-    TableIdentifier name = (TableIdentifier) ScalaValues.call(convert, "tableIdentifier");
-    boolean isPath = name.table().contains("/");
-    if (isPath || !session.sessionState().catalog().tableExists(name)) {
-      return convert;
-    }
-    String text = "ALTER TABLE " + name.quotedString() + " SET TBLPROPERTIES ('" + MARK + "' = 'false')";
-    LogicalPlan alter = session.sessionState().analyzer().execute(parse(text, session));
-    boolean isOfDelta = alter instanceof SetTableProperties; // Spark has another plan for a Parquet table
-    return isOfDelta && isMarked(((ResolvedTable) ((SetTableProperties) alter).table()).table()) ? alter : convert;
-  }
-
-  /** Returns the unresolved plan of a valid statement. */
-  static LogicalPlan parse(String text, SparkSession session) {
-    try {
-      return session.sessionState().sqlParser().parsePlan(text);
-    } catch (ParseException e) {
-      throw new IllegalStateException("cannot parse " + text, e);
-    }
   }
 
   /** Returns the definition of a new table with the mark. */

@@ -157,7 +157,7 @@ final class DeltaDirectories {
   }
 
   /** Returns the first directories that a plan reads as Parquet by their paths, or by those of their files. */
-  private static Set<Path> parquetDirectories(LogicalPlan plan) {
+  static Set<Path> parquetDirectories(LogicalPlan plan) {
     Set<Path> dirs = new HashSet<>();
     if (!(plan instanceof LogicalRelation)) {
       return dirs;

@@ -5,6 +5,7 @@ import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.analysis.ResolvedTable;
 import org.apache.spark.sql.catalyst.catalog.CatalogStorageFormat;
 import org.apache.spark.sql.catalyst.catalog.CatalogTable;
+import org.apache.spark.sql.catalyst.parser.ParseException;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.trees.Origin;
 import org.apache.spark.sql.execution.command.CreateTableLikeCommand;
@@ -80,7 +81,11 @@ final class TableCopies {
     // The indices count the code points of the text after Spark has substituted its variables.
     String script = new VariableSubstitution().substitute(origin.sqlText().get());
     String text = script.substring(script.offsetByCodePoints(0, start), script.offsetByCodePoints(0, end));
-    return (CreateTableLikeCommand) DefaultTables.parse(text, session);
+    try {
+      return (CreateTableLikeCommand) session.sessionState().sqlParser().parsePlan(text);
+    } catch (ParseException e) {
+      throw new IllegalStateException("cannot parse " + text, e);
+    }
   }
 
   private static LogicalPlan ofClone(LogicalPlan create, LogicalPlan clone, SparkSession session) {

@@ -159,7 +159,7 @@ func (c *table) upgrade() {
 	c.checkProgress("a rolling upgrade")
 }
 
-// checkResults checks that each step and each due time appears once, in order.
+// checkResults checks that each step appears once, in order, and then checks the runs of the schedule.
 func (c *table) checkResults() {
 	lastDue := time.Now().Truncate(time.Minute)
 	scope.Must(c, os.WriteFile(filepath.Join(c.signals, "stop"), nil, 0o644))

@@ -272,14 +272,55 @@ def copy_tables() -> None:
     expect_error(partial(spark.sql, f"CREATE TABLE rejected SHALLOW CLONE parquet.`{location}`"), "read as Parquet")
 
 
+def convert_with_sql(name: str) -> None:
+    spark.sql(f"CONVERT TO DELTA {name}")
+
+
+def convert_with_api(name: str) -> None:
+    """Makes the call of DeltaTable.convertToDelta, whose Python package is not installed."""
+    spark._jvm.io.delta.tables.DeltaTable.convertToDelta(spark._jsparkSession, name)  # type: ignore[union-attr]
+
+
+def create_shops(table: str, using: str = "") -> None:
+    spark.sql(f"CREATE TABLE {table} {using} PARTITIONED BY (day) AS SELECT 'web' AS shop, 'a' AS day")
+
+
+def expect_converted(table: str) -> None:
+    """Under Parquet's rules, the overwrite would delete the row, and the new column would precede the day."""
+    spark.conf.set("spark.sql.sources.partitionOverwriteMode", "dynamic")
+    spark.sql(f"INSERT OVERWRITE {table} PARTITION (day = 'a') SELECT 'app' WHERE false")
+    spark.conf.unset("spark.sql.sources.partitionOverwriteMode")
+    spark.sql(f"ALTER TABLE {table} ADD COLUMN note STRING")
+    assert [tuple(row) for row in spark.table(table).collect()] == [("web", "a", None)], table
+
+
 def convert_tables() -> None:
     """A converted table must follow Delta Lake's rules, whatever its format was."""
-    for table, using in [("from_default", ""), ("from_parquet", "USING parquet")]:
-        spark.sql(f"CREATE TABLE {table} {using} PARTITIONED BY (day) AS SELECT 'web' AS shop, 'a' AS day")
-        spark.sql(f"CONVERT TO DELTA {table}")
-        spark.sql(f"CONVERT TO DELTA {table}")
-        spark.sql(f"ALTER TABLE {table} ADD COLUMN note STRING")
-        assert [tuple(row) for row in spark.table(table).collect()] == [("web", "a", None)], table
+    spark.sql("CREATE DATABASE converted")
+    cases = [
+        ("with_sql", "", convert_with_sql),
+        ("converted.with_api", "", convert_with_api),
+        ("from_parquet", "USING parquet", convert_with_api),
+    ]
+    for table, using, convert in cases:
+        create_shops(table, using)
+        convert(table)
+        convert(table)
+        expect_converted(table)
+
+    create_shops("by_path")
+    location = spark.sql("DESCRIBE DETAIL by_path").collect()[0].location
+    convert_with_sql(f"parquet.`{location}` PARTITIONED BY (day STRING)")
+    expect_converted("by_path")
+
+    create_shops("hidden")
+    spark.sql("CREATE VIEW of_hidden AS SELECT * FROM hidden WHERE (shop, day) IN (TABLE hidden)")
+    expect_error(partial(convert_with_api, "of_hidden"), "view")
+    assert spark.sql("SHOW TBLPROPERTIES hidden (firesteel.defaultFormat)").collect()[0].value == "true"
+    spark.range(1).createTempView("hidden")
+    convert_with_sql("hidden")
+    expect_converted("default.hidden")
+
     spark.range(1).write.parquet(str(here / "converted"))
     spark.sql(f"CONVERT TO DELTA parquet.`{here}/converted`")
     assert spark.read.load(str(here / "converted"), format="delta").count() == 1

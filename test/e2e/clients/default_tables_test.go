@@ -1,0 +1,56 @@
+//go:build realspark
+
+package clients
+
+import "testing"
+
+// ruleHelpers defines the cells' checks of a table with the row ('web', 'a'), which is partitioned by its day.
+const ruleHelpers = `
+spark.conf.set("spark.sql.sources.partitionOverwriteMode", "dynamic")
+
+def change(table):
+    spark.sql(f"ALTER TABLE {table} ADD COLUMN note STRING")
+    spark.sql(f"INSERT OVERWRITE {table} PARTITION (day = 'a') SELECT 'app', 'new' WHERE false")
+    return spark.table(table).columns, rows(f"SELECT shop, day FROM {table}")
+
+as_parquet = (["shop", "note", "day"], [])
+as_delta = (["shop", "day", "note"], [("web", "a")])
+`
+
+// convertScript makes the call of DeltaTable.convertToDelta, whose Python package is not installed.
+const convertScript = `
+from pyspark.sql import SparkSession
+spark = SparkSession.builder.getOrCreate()
+spark._jvm.io.delta.tables.DeltaTable.convertToDelta(spark._jsparkSession, "with_api")
+`
+
+// TestDefaultTablesOfATeam lets one member copy and convert the tables that another has created without a format. The
+// owner's open notebook must then apply the rules that each table would have in stock Spark.
+func TestDefaultTablesOfATeam(t *testing.T) {
+	c := &team{cluster: start(t, "")}
+	c.createCatalog()
+	c.ana.Run(ruleHelpers + `
+for table in ["original", "with_sql", "with_api"]:
+    spark.sql(f"CREATE TABLE {table} PARTITIONED BY (day) AS SELECT 'a' AS day, 'web' AS shop")
+    assert rows(f"SELECT * FROM {table}") == [("web", "a")]
+spark.sql("CREATE TABLE points AS SELECT named_struct('x', 1, 'y', 2) AS p")`)
+	c.bob.Run(`
+spark.sql("CREATE TABLE cloned SHALLOW CLONE original")
+for table, using in [("like_default", ""), ("like_delta", "USING delta")]:
+    spark.sql(f"CREATE TABLE {table} LIKE original {using}")
+    spark.sql(f"INSERT INTO {table} SELECT * FROM original")
+spark.sql("CONVERT TO DELTA with_sql")
+fails(lambda: spark.sql("CREATE TABLE rejected LIKE original USING csv"), "Format not supported by LIKE")
+fails(lambda: spark.sql("ALTER TABLE original ADD COLUMN note STRING FIRST"), "Position not supported")
+fails(lambda: spark.sql("INSERT INTO points SELECT named_struct('y', 3, 'x', 4) AS p"), "fields in another order")
+own_mode = spark.sql("SELECT 'app', 'b'").write.option("partitionOverwriteMode", "dynamic")
+fails(lambda: own_mode.insertInto("original", overwrite=True), "Option not supported by insertInto")`)
+	c.bobsLaptop.Write("convert.py", convertScript)
+	c.run(c.bobsLaptop, "clusterctl submit --conf spark.cores.max=1 convert.py")
+	c.ana.Run(`
+assert rows("SELECT p.x, p.y FROM points") == [(1, 2)]
+for table in ["cloned", "like_delta", "with_sql", "with_api"]:
+    assert change(table) == as_delta, table
+for table in ["original", "like_default"]:
+    assert change(table) == as_parquet, table`)
+}
