@@ -30,19 +30,28 @@ final class Conversions extends Rule<LogicalPlan> {
 
   @Override
   public LogicalPlan apply(LogicalPlan plan) {
-    if (plan instanceof SubqueryAlias && isTargetOfCommand()) {
+    if (plan instanceof SubqueryAlias && isCalledByCommand()) {
       unmark(identifierOf((SubqueryAlias) plan));
     }
-    for (Path dir : DeltaDirectories.parquetDirectories(plan)) {
-      if (isTargetOfCommand() && new DeltaDirectories(session).hasLog(dir)) {
-        unmark(Identifier.of(new String[] {"delta"}, dir.toString()));
-      }
+    List<Path> paths = DeltaDirectories.parquetPaths(plan);
+    if (paths.size() == 1 && isCalledByCommand()) {
+      convertDirectory(paths.get(0));
     }
     return plan;
   }
 
-  /** Reports whether the command has started the current analysis. A nested one is that of a view or of a Delta log. */
-  private static boolean isTargetOfCommand() {
+  /** Rejects a partition of a Delta table, since it also has the files of deleted rows. */
+  private void convertDirectory(Path dir) {
+    DeltaDirectories directories = new DeltaDirectories(session);
+    if (directories.hasLog(dir)) {
+      unmark(Identifier.of(new String[] {"delta"}, dir.toString()));
+    } else {
+      directories.checkParquetSource(dir);
+    }
+  }
+
+  /** Reports whether the command has called the analyzer directly. Views and Delta logs cause nested analyses. */
+  private static boolean isCalledByCommand() {
     int analyses = 0;
     for (StackTraceElement frame : new Throwable().getStackTrace()) {
       if (isCall(frame, COMMAND, "isCatalogTable")) {

@@ -43,7 +43,7 @@ final class DefaultTables extends Rule<LogicalPlan> {
     if (plan instanceof AddColumns) {
       return PartitionColumns.keepLast((AddColumns) plan);
     }
-    return TableCopies.unmark(plan, session);
+    return TableCopies.adapt(plan, session);
   }
 
   /** Returns the definition of a new table with the mark. */

@@ -2,8 +2,10 @@ package firesteel;
 
 import java.io.IOException;
 import java.util.Arrays;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.Path;
@@ -50,8 +52,8 @@ final class DeltaDirectories {
     });
   }
 
-  /** Checks the Parquet source of a CLONE, which is not a node of the plan. */
-  void checkClone(Path source) {
+  /** Checks the Parquet source of a CLONE or a conversion, which is not a node of the plan. */
+  void checkParquetSource(Path source) {
     if (createsDeltaTables()) {
       checkRead(tableDirectory(source));
     }
@@ -79,7 +81,8 @@ final class DeltaDirectories {
         checkFileWrite(write.outputPath());
       }
     } else {
-      parquetDirectories(plan).forEach(this::checkRead);
+      Stream<Path> dirs = parquetPaths(plan).stream().map(DeltaDirectories::tableDirectory).distinct();
+      dirs.limit(MAX_DIRECTORIES).forEach(this::checkRead);
     }
   }
 
@@ -156,26 +159,21 @@ final class DeltaDirectories {
     }
   }
 
-  /** Returns the first directories that a plan reads as Parquet by their paths, or by those of their files. */
-  static Set<Path> parquetDirectories(LogicalPlan plan) {
-    Set<Path> dirs = new HashSet<>();
+  /** Returns the paths that a plan reads as Parquet without a table. */
+  static List<Path> parquetPaths(LogicalPlan plan) {
     if (!(plan instanceof LogicalRelation)) {
-      return dirs;
+      return Collections.emptyList();
     }
     LogicalRelation read = (LogicalRelation) plan;
     if (read.catalogTable().isDefined() || !(read.relation() instanceof HadoopFsRelation)) {
-      return dirs;
+      return Collections.emptyList();
     }
     HadoopFsRelation files = (HadoopFsRelation) read.relation();
     if (!(files.fileFormat() instanceof ParquetFileFormat) || !(files.location() instanceof InMemoryFileIndex)) {
-      return dirs;
+      return Collections.emptyList();
     }
-    for (Object path : ScalaValues.toList(ScalaValues.call(files.location(), "rootPaths"))) {
-      if (dirs.size() < MAX_DIRECTORIES) {
-        dirs.add(tableDirectory((Path) path));
-      }
-    }
-    return dirs;
+    List<Object> paths = ScalaValues.toList(ScalaValues.call(files.location(), "rootPaths"));
+    return paths.stream().map(Path.class::cast).collect(Collectors.toList());
   }
 
   /** Returns the directory to which a path belongs if it is a partition, a file that Spark has written, or a wildcard. */

@@ -18,7 +18,7 @@ import scala.Option;
  * would give another format or other rows than in stock Spark.
  */
 final class TableCopies {
-  // The positions of the fields of Spark's CreateTableLike, which only recent versions have.
+  // The positions of the fields of Spark's CreateTableLike, which Spark 4.1 and earlier lack.
   private static final int SOURCE_OF_LIKE = 1;
   private static final int PROPERTIES_OF_LIKE = 5;
   // The positions of the fields of Delta Lake's CreateDeltaTableCommand and CloneTableCommand.
@@ -30,8 +30,11 @@ final class TableCopies {
 
   private TableCopies() {}
 
-  /** Returns a plan that creates such a copy without the mark, or any other plan unchanged. */
-  static LogicalPlan unmark(LogicalPlan plan, SparkSession session) {
+  /**
+   * Returns a plan that creates such a copy without the mark, or any other plan unchanged. It rejects a LIKE with
+   * another format, and a CLONE that reads a Delta table as Parquet.
+   */
+  static LogicalPlan adapt(LogicalPlan plan, SparkSession session) {
     if (plan.nodeName().equals("CreateTableLike")) {
       return ofSparkLike(plan);
     }
@@ -52,7 +55,7 @@ final class TableCopies {
     Option<?> location = (Option<?>) ScalaValues.call(like, "location");
     checkFormat(provider, (Option<?>) ScalaValues.call(like, "serdeInfo"), location);
     Object given = like.productElement(PROPERTIES_OF_LIKE);
-    if (provider.isEmpty() || DefaultTables.isMarkedIn(given)) {
+    if (keepsMark(provider, given)) {
       return like;
     }
     return ScalaValues.with(like, PROPERTIES_OF_LIKE, DefaultTables.unmark(given));
@@ -66,11 +69,16 @@ final class TableCopies {
     CreateTableLikeCommand like = statementOf(create, session);
     CatalogStorageFormat storage = like.fileFormat();
     checkFormat(like.provider(), storage.inputFormat(), storage.locationUri());
-    if (like.provider().isEmpty() || DefaultTables.isMarkedIn(like.properties())) {
+    if (keepsMark(like.provider(), like.properties())) {
       return create;
     }
     CatalogTable unmarked = ScalaValues.with(table, PROPERTIES_OF_TABLE, DefaultTables.unmark(table.properties()));
     return ScalaValues.with(create, TABLE_OF_CREATE, unmarked);
+  }
+
+  /** Reports whether the table of a LIKE keeps the mark. The arguments are its USING and its TBLPROPERTIES. */
+  private static boolean keepsMark(Option<?> provider, Object properties) {
+    return provider.isEmpty() || DefaultTables.isMarkedIn(properties);
   }
 
   /** Parses the statement again, because Delta Lake has already replaced its plan with one that lacks the format. */
@@ -90,8 +98,9 @@ final class TableCopies {
 
   private static LogicalPlan ofClone(LogicalPlan create, LogicalPlan clone, SparkSession session) {
     Object source = ScalaValues.call(clone, "sourceTable");
-    if (source.getClass().getSimpleName().equals("CloneParquetSource")) {
-      new DeltaDirectories(session).checkClone((Path) ScalaValues.call(source, "dataPath"));
+    boolean clonesParquet = source.getClass().getSimpleName().equals("CloneParquetSource");
+    if (clonesParquet) {
+      new DeltaDirectories(session).checkParquetSource((Path) ScalaValues.call(source, "dataPath"));
       return create;
     }
     Object copied = ScalaValues.call(ScalaValues.call(source, "metadata"), "configuration");

@@ -4,11 +4,12 @@ package clients
 
 import "testing"
 
-// ruleHelpers defines the cells' checks of a table with the row ('web', 'a'), which is partitioned by its day.
+// ruleHelpers enables dynamic overwrites, and defines a function that shows whether a table follows the rules of
+// Parquet or of Delta Lake. The table must have the row ('web', 'a'), and be partitioned by its day.
 const ruleHelpers = `
 spark.conf.set("spark.sql.sources.partitionOverwriteMode", "dynamic")
 
-def change(table):
+def add_column_and_overwrite(table):
     spark.sql(f"ALTER TABLE {table} ADD COLUMN note STRING")
     spark.sql(f"INSERT OVERWRITE {table} PARTITION (day = 'a') SELECT 'app', 'new' WHERE false")
     return spark.table(table).columns, rows(f"SELECT shop, day FROM {table}")
@@ -25,7 +26,8 @@ spark._jvm.io.delta.tables.DeltaTable.convertToDelta(spark._jsparkSession, "with
 `
 
 // TestDefaultTablesOfATeam lets one member copy and convert the tables that another has created without a format. The
-// owner's open notebook must then apply the rules that each table would have in stock Spark.
+// owner's open notebook must then apply the rules that each table would have in stock Spark. Statements that
+// would give another result must fail.
 func TestDefaultTablesOfATeam(t *testing.T) {
 	c := &team{cluster: start(t, "")}
 	c.createCatalog()
@@ -50,7 +52,7 @@ fails(lambda: own_mode.insertInto("original", overwrite=True), "Option not suppo
 	c.ana.Run(`
 assert rows("SELECT p.x, p.y FROM points") == [(1, 2)]
 for table in ["cloned", "like_delta", "with_sql", "with_api"]:
-    assert change(table) == as_delta, table
+    assert add_column_and_overwrite(table) == as_delta, table
 for table in ["original", "like_default"]:
-    assert change(table) == as_parquet, table`)
+    assert add_column_and_overwrite(table) == as_parquet, table`)
 }

@@ -203,11 +203,15 @@ func (c *table) checkRuns(lastDue time.Time) {
 	for i := 1; i < len(dues); i++ {
 		previous := dues[i-1]
 		missed := int32(dues[i].Sub(previous).Minutes()) - 1
+		if missed < 0 {
+			c.Fatalf("the due time %v is repeated or out of order", dues[i])
+		}
 		if missed == 0 {
 			continue
 		}
 		ended := time.UnixMilli(int64(records[previous.UnixMilli()].Ended))
-		hasOverlapped := missed > 0 && ended.After(dues[i].Add(-time.Minute))
+		// A run that has had to wait can also be missed while the masters are unavailable.
+		hasOverlapped := ended.After(dues[i].Add(-time.Minute))
 		isReported := records[previous.Add(time.Minute).UnixMilli()].Missed == missed
 		if !hasOverlapped || !isReported {
 			c.Fatalf("the run for %v follows that for %v, want each minute once:\n%+v", dues[i], previous,

@@ -285,6 +285,10 @@ def create_shops(table: str, using: str = "") -> None:
     spark.sql(f"CREATE TABLE {table} {using} PARTITIONED BY (day) AS SELECT 'web' AS shop, 'a' AS day")
 
 
+def expect_marked(table: str) -> None:
+    assert spark.sql(f"SHOW TBLPROPERTIES {table} (firesteel.defaultFormat)").collect()[0].value == "true"
+
+
 def expect_converted(table: str) -> None:
     """Under Parquet's rules, the overwrite would delete the row, and the new column would precede the day."""
     spark.conf.set("spark.sql.sources.partitionOverwriteMode", "dynamic")
@@ -308,22 +312,31 @@ def convert_tables() -> None:
         convert(table)
         expect_converted(table)
 
+
+def convert_paths() -> None:
+    """Only the directory of a whole table stands for that table."""
     create_shops("by_path")
     location = spark.sql("DESCRIBE DETAIL by_path").collect()[0].location
+    expect_error(partial(convert_with_sql, f"parquet.`{location}/day=a`"), "Delta table read as Parquet")
+    expect_marked("by_path")
     convert_with_sql(f"parquet.`{location}` PARTITIONED BY (day STRING)")
     expect_converted("by_path")
 
+    spark.range(1).write.parquet(str(here / "converted"))
+    for convert in [convert_with_sql, convert_with_api]:
+        convert(f"parquet.`{here}/converted`")
+    assert spark.read.load(str(here / "converted"), format="delta").count() == 1
+
+
+def convert_views() -> None:
+    """Converting a view must not change a table of its subquery. A temporary view hides no table from the command."""
     create_shops("hidden")
     spark.sql("CREATE VIEW of_hidden AS SELECT * FROM hidden WHERE (shop, day) IN (TABLE hidden)")
     expect_error(partial(convert_with_api, "of_hidden"), "view")
-    assert spark.sql("SHOW TBLPROPERTIES hidden (firesteel.defaultFormat)").collect()[0].value == "true"
+    expect_marked("hidden")
     spark.range(1).createTempView("hidden")
     convert_with_sql("hidden")
     expect_converted("default.hidden")
-
-    spark.range(1).write.parquet(str(here / "converted"))
-    spark.sql(f"CONVERT TO DELTA parquet.`{here}/converted`")
-    assert spark.read.load(str(here / "converted"), format="delta").count() == 1
 
 
 def place_columns() -> None:
@@ -365,5 +378,7 @@ if has_delta:
     compare_insert_rules()
     copy_tables()
     convert_tables()
+    convert_paths()
+    convert_views()
     place_columns()
     use_delta_for_paths()
