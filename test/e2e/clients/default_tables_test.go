@@ -42,15 +42,15 @@ for table, using in [("like_default", ""), ("like_delta", "USING delta")]:
     spark.sql(f"CREATE TABLE {table} LIKE original {using}")
     spark.sql(f"INSERT INTO {table} SELECT * FROM original")
 spark.sql("CONVERT TO DELTA with_sql")
+spark.sql("INSERT INTO points SELECT named_struct('y', 3, 'x', 4) AS p")
 fails(lambda: spark.sql("CREATE TABLE rejected LIKE original USING csv"), "Format not supported by LIKE")
 fails(lambda: spark.sql("ALTER TABLE original ADD COLUMN note STRING FIRST"), "Position not supported")
-fails(lambda: spark.sql("INSERT INTO points SELECT named_struct('y', 3, 'x', 4) AS p"), "fields in another order")
 own_mode = spark.sql("SELECT 'app', 'b'").write.option("partitionOverwriteMode", "dynamic")
 fails(lambda: own_mode.insertInto("original", overwrite=True), "Option not supported by insertInto")`)
 	c.bobsLaptop.Write("convert.py", convertScript)
 	c.run(c.bobsLaptop, "clusterctl submit --conf spark.cores.max=1 convert.py")
 	c.ana.Run(`
-assert rows("SELECT p.x, p.y FROM points") == [(1, 2)]
+assert rows("SELECT p.x, p.y FROM points") == [(1, 2), (3, 4)]  # stock Spark assigns the fields by position
 for table in ["cloned", "like_delta", "with_sql", "with_api"]:
     assert add_column_and_overwrite(table) == as_delta, table
 for table in ["original", "like_default"]:
