@@ -39,8 +39,8 @@ import scala.runtime.BoxedUnit;
  * is optimized. Spark has substituted the user's cached plans by then, so those keep their rows.
  *
  * <p>Delta Lake looks up its current snapshot itself, and so does Iceberg with the settings of a team catalog. This
- * extension also installs what else such a catalog needs: NewTables, DefaultTables, Conversions, StreamsToTables and
- * DeltaDirectories.
+ * extension also installs what else such a catalog needs: NewTables, DefaultTables, Conversions, FormatChanges,
+ * StreamsToTables and DeltaDirectories.
  */
 public final class CurrentTables extends AbstractFunction1<SparkSessionExtensions, BoxedUnit> {
   /** The index of a table that a streaming query writes. Its package depends on the version of Spark. */
@@ -58,6 +58,7 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
     extensions.injectResolutionRule(NewTables::new);
     extensions.injectResolutionRule(DefaultTables::new);
     extensions.injectResolutionRule(Conversions::new);
+    extensions.injectPostHocResolutionRule(FormatChanges::new);
     extensions.injectPreCBORule(RefreshFiles::new);
     extensions.injectCheckRule(session -> plan -> {
       if (plan instanceof WriteToStream) { // Spark does not optimize it
@@ -98,7 +99,7 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
   }
 
   /** Returns the name and the type of each column. */
-  private static List<String> describe(StructType schema) {
+  static List<String> describe(StructType schema) {
     return Arrays.stream(CharVarcharUtils.replaceCharVarcharWithStringInSchema(schema).fields())
         .map(column -> column.name() + " " + column.dataType().catalogString()).collect(Collectors.toList());
   }

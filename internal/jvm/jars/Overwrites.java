@@ -1,5 +1,7 @@
 package firesteel;
 
+import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -16,6 +18,7 @@ import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.execution.datasources.CreateTable;
 import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
 import org.apache.spark.sql.internal.SQLConf;
+import org.apache.spark.sql.types.StructType;
 import scala.Tuple2;
 
 /** Makes an overwrite with DefaultFormat replace what it replaces in stock Spark. */
@@ -62,7 +65,7 @@ final class Overwrites {
   static LogicalPlan ofDelta(LogicalPlan plan) {
     Object options = plan.productElement(TablePlans.WRITE_OPTIONS);
     Map<String, String> given = toMap(options);
-    boolean isComplete = Stream.of("replaceWhere", "replaceOn", "replaceUsing").noneMatch(given::containsKey);
+    boolean isComplete = !selectsRows(plan);
     if (isComplete) {
       options = ScalaValues.updated(options, PARTITION_MODE, "static");
     }
@@ -71,6 +74,34 @@ final class Overwrites {
     }
     options = ScalaValues.updated(options, FROM_SAVE_AS_TABLE, "true");
     return ScalaValues.with(plan, TablePlans.WRITE_OPTIONS, options);
+  }
+
+  /** Reports whether the options of an overwrite limit it to some rows. */
+  static boolean selectsRows(LogicalPlan plan) {
+    Map<String, String> given = toMap(plan.productElement(TablePlans.WRITE_OPTIONS));
+    return Stream.of("replaceWhere", "replaceOn", "replaceUsing").anyMatch(given::containsKey);
+  }
+
+  /**
+   * Rejects a saveAsTable that specifies Delta Lake for a marked table, if Delta Lake would keep columns or partitions.
+   * Stock Spark would drop the Parquet table with all of them, but the user may rely on either result.
+   */
+  static void checkChangeToDelta(LogicalPlan plan, Table table, SQLConf conf) {
+    Map<String, String> given = toMap(plan.productElement(TablePlans.WRITE_OPTIONS));
+    List<String> partitions = PartitionColumns.namesOf(Arrays.asList(table.partitioning()));
+    String mode = given.getOrDefault(PARTITION_MODE, conf.getConfString("spark.sql.sources." + PARTITION_MODE));
+    boolean keepsPartitions = mode.equalsIgnoreCase("dynamic") && !partitions.isEmpty();
+    StructType columns = ((LogicalPlan) plan.productElement(TablePlans.QUERY)).schema();
+    List<Object> partitioning = ScalaValues.toList(ScalaValues.call(plan, "partitioning"));
+    boolean hasSameLayout = CurrentTables.describe(columns).equals(CurrentTables.describe(table.schema()))
+        && PartitionColumns.namesOf(partitioning).equals(partitions);
+    boolean keepsOtherLayout = !hasSameLayout && !Boolean.parseBoolean(given.get(OVERWRITE_SCHEMA));
+    if (keepsPartitions || keepsOtherLayout) {
+      throw new IllegalArgumentException("Overwrite changes the format: " + table.name() + " was saved without a "
+          + "format, so stock Spark would replace all its columns and partitions, and Delta Lake would keep them. To "
+          + "keep them, first run CONVERT TO DELTA. To replace them, set the options " + OVERWRITE_SCHEMA + "=true and "
+          + PARTITION_MODE + "=static. " + DefaultFormat.MANUAL);
+    }
   }
 
   /** Returns the plan with which stock Spark's saveAsTable creates a Parquet table and overwrites its path. */

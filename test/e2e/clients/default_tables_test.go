@@ -32,7 +32,7 @@ func TestDefaultTablesOfATeam(t *testing.T) {
 	c := &team{cluster: start(t, "")}
 	c.createCatalog()
 	c.ana.Run(ruleHelpers + `
-for table in ["original", "with_sql", "with_api"]:
+for table in ["original", "with_sql", "with_api", "overwritten", "reverted"]:
     spark.sql(f"CREATE TABLE {table} PARTITIONED BY (day) AS SELECT 'a' AS day, 'web' AS shop")
     assert rows(f"SELECT * FROM {table}") == [("web", "a")]
 spark.sql("CREATE TABLE points AS SELECT named_struct('x', 1, 'y', 2) AS p")`)
@@ -42,6 +42,12 @@ for table, using in [("like_default", ""), ("like_delta", "USING delta")]:
     spark.sql(f"CREATE TABLE {table} LIKE original {using}")
     spark.sql(f"INSERT INTO {table} SELECT * FROM original")
 spark.sql("CONVERT TO DELTA with_sql")
+fails(lambda: spark.sql("RESTORE TABLE with_sql TO VERSION AS OF 0"), "Version precedes the conversion")
+shops = spark.table("original")
+fails(lambda: shops.select("shop").write.saveAsTable("overwritten", "delta", "overwrite"), "changes the format")
+for table in ["overwritten", "reverted"]:
+    shops.write.saveAsTable(table, "delta", "overwrite", partitionBy="day")
+shops.write.saveAsTable("reverted", mode="overwrite", partitionBy="day")
 spark.sql("INSERT INTO points SELECT named_struct('y', 3, 'x', 4) AS p")
 fails(lambda: spark.sql("CREATE TABLE rejected LIKE original USING csv"), "Format not supported by LIKE")
 fails(lambda: spark.sql("ALTER TABLE original ADD COLUMN note STRING FIRST"), "Position not supported")
@@ -51,8 +57,8 @@ fails(lambda: own_mode.insertInto("original", overwrite=True), "Option not suppo
 	c.run(c.bobsLaptop, "clusterctl submit --conf spark.cores.max=1 convert.py")
 	c.ana.Run(`
 assert rows("SELECT p.x, p.y FROM points") == [(1, 2), (3, 4)]  # stock Spark assigns the fields by position
-for table in ["cloned", "like_delta", "with_sql", "with_api"]:
+for table in ["cloned", "like_delta", "with_sql", "with_api", "overwritten"]:
     assert add_column_and_overwrite(table) == as_delta, table
-for table in ["original", "like_default"]:
+for table in ["original", "like_default", "reverted"]:
     assert add_column_and_overwrite(table) == as_parquet, table`)
 }

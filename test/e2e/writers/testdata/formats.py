@@ -285,8 +285,8 @@ def create_shops(table: str, using: str = "") -> None:
     spark.sql(f"CREATE TABLE {table} {using} PARTITIONED BY (day) AS SELECT 'web' AS shop, 'a' AS day")
 
 
-def expect_marked(table: str) -> None:
-    assert spark.sql(f"SHOW TBLPROPERTIES {table} (firesteel.defaultFormat)").collect()[0].value == "true"
+def mark_of(table: str) -> str:
+    return str(spark.sql(f"SHOW TBLPROPERTIES {table} (firesteel.defaultFormat)").collect()[0].value)
 
 
 def expect_converted(table: str) -> None:
@@ -318,7 +318,7 @@ def convert_paths() -> None:
     create_shops("by_path")
     location = spark.sql("DESCRIBE DETAIL by_path").collect()[0].location
     expect_error(partial(convert_with_sql, f"parquet.`{location}/day=a`"), "Delta table read as Parquet")
-    expect_marked("by_path")
+    assert mark_of("by_path") == "true"
     convert_with_sql(f"parquet.`{location}` PARTITIONED BY (day STRING)")
     expect_converted("by_path")
 
@@ -333,10 +333,51 @@ def convert_views() -> None:
     create_shops("hidden")
     spark.sql("CREATE VIEW of_hidden AS SELECT * FROM hidden WHERE (shop, day) IN (TABLE hidden)")
     expect_error(partial(convert_with_api, "of_hidden"), "view")
-    expect_marked("hidden")
+    assert mark_of("hidden") == "true"
     spark.range(1).createTempView("hidden")
     convert_with_sql("hidden")
     expect_converted("default.hidden")
+
+
+def save_with_other_formats() -> None:
+    """In stock Spark, an overwrite with saveAsTable changes a table to the writer's format."""
+    create_shops("changed")
+    shops = spark.sql("SELECT 'web' AS shop, 'a' AS day")
+    bad = shops.selectExpr("string(raise_error('bad value')) AS shop", "day")
+    ambiguous = [
+        shops.select("day").write.partitionBy("day"),
+        shops.write,
+        shops.write.partitionBy("day").option("partitionOverwriteMode", "dynamic"),
+    ]
+    for writer in ambiguous:
+        expect_error(partial(writer.saveAsTable, "changed", "delta", "overwrite"), "Overwrite changes the format")
+    expect_error(partial(bad.write.saveAsTable, "changed", "delta", "overwrite", "day"), "bad value")
+    assert mark_of("changed") == "true"
+    shops.write.saveAsTable("changed", "delta", "overwrite", "day")
+    expect_converted("changed")
+
+    expect_error(partial(bad.write.saveAsTable, "changed", mode="overwrite"), "bad value")
+    spark.table("changed").write.saveAsTable("changed", mode="overwrite", replaceWhere="day = 'a'")
+    assert mark_of("changed") == "false"
+    shops.write.saveAsTable("changed", mode="overwrite", partitionBy="day")
+    spark.sql("ALTER TABLE changed ADD COLUMN note STRING")
+    assert [tuple(row) for row in spark.table("changed").collect()] == [("web", None, "a")]
+    shops.write.saveAsTable("changed", "delta", "overwrite", "day", overwriteSchema=True)
+    expect_converted("changed")
+
+
+def restore_converted_table() -> None:
+    """Version 0 is the creation of this table, and would be its conversion in stock Spark."""
+    create_shops("restored")
+    convert_with_sql("restored")
+    spark.sql("DELETE FROM restored")
+    restore = "RESTORE TABLE restored TO VERSION AS OF "
+    expect_error(partial(spark.sql, restore + "0"), "Version precedes the conversion")
+    spark.sql(restore + "1")
+    expect_converted("restored")
+    spark.sql("ALTER TABLE restored SET TBLPROPERTIES (firesteel.defaultFormat = true)")  # as the error advises
+    spark.sql(restore + "0")
+    assert [tuple(row) for row in spark.table("restored").collect()] == [("web", "a")]
 
 
 def place_columns() -> None:
@@ -380,5 +421,7 @@ if has_delta:
     convert_tables()
     convert_paths()
     convert_views()
+    save_with_other_formats()
+    restore_converted_table()
     place_columns()
     use_delta_for_paths()
