@@ -33,7 +33,7 @@ final class FormatChanges extends Rule<LogicalPlan> {
       checkRestore((Table) ScalaValues.call(plan, "sourceTable"));
     }
     boolean replacesTable = plan instanceof ReplaceTableAsSelect && plan.resolved();
-    return replacesTable && isCalledBySaveAsTable() ? withMarkOfWriter(plan) : plan;
+    return replacesTable && Overwrites.isFromSaveAsTable(plan) ? withMarkOfWriter(plan) : plan;
   }
 
   /** Rejects a version that has the mark if its table has lost it, since RESTORE also restores the properties. */
@@ -45,12 +45,6 @@ final class FormatChanges extends Rule<LogicalPlan> {
           + " the rules of Parquet again. Choose a later version from DESCRIBE HISTORY. To restore this one, first set "
           + "the table property " + DefaultTables.MARK + " to true. " + DefaultFormat.MANUAL);
     }
-  }
-
-  /** The plans of SQL and writeTo look the same, but replace the properties themselves. */
-  private static boolean isCalledBySaveAsTable() {
-    StackTraceElement[] frames = new Throwable().getStackTrace();
-    return Arrays.stream(frames).anyMatch(frame -> frame.getClassName().endsWith(".DataFrameWriter"));
   }
 
   /**

@@ -76,6 +76,13 @@ final class Overwrites {
     return ScalaValues.with(plan, TablePlans.WRITE_OPTIONS, options);
   }
 
+  /** Tells saveAsTable from SQL and writeTo, which replace a table's properties too. Delta Lake uses the same signs. */
+  static boolean isFromSaveAsTable(LogicalPlan plan) {
+    boolean hasOption = toMap(plan.productElement(TablePlans.WRITE_OPTIONS)).containsKey(FROM_SAVE_AS_TABLE);
+    Stream<StackTraceElement> frames = Arrays.stream(new Throwable().getStackTrace());
+    return hasOption || frames.anyMatch(frame -> frame.getClassName().endsWith(".DataFrameWriter"));
+  }
+
   /** Reports whether the options of an overwrite limit it to some rows. */
   static boolean selectsRows(LogicalPlan plan) {
     Map<String, String> given = toMap(plan.productElement(TablePlans.WRITE_OPTIONS));
