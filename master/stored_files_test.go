@@ -26,10 +26,6 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// backupPatience is the time for a save or a restore. With the race detector, each needs seconds of a processor that
-// the parallel tests share.
-const backupPatience = 4 * patience
-
 // fileCluster is a set of masters with the schedule "nightly", which has one upload.
 type fileCluster struct {
 	*masterSet
@@ -225,7 +221,7 @@ func (c *fileCluster) expectReadable(id string) {
 // save returns a backup from a master, and the work whose files it lacks.
 func (c *fileCluster) save(id string) (file []byte, missing []string) {
 	c.t.Helper()
-	file, err := client.Do(c.t.Context(), c.client(backupPatience, id),
+	file, err := client.Do(c.t.Context(), c.client(patience, id),
 		func(ctx context.Context, conn *grpc.ClientConn) (file []byte, err error) {
 			stream, err := pb.NewAdminClient(conn).SaveSnapshot(ctx, &pb.SaveSnapshotRequest{})
 			for err == nil {
@@ -245,7 +241,7 @@ func (c *fileCluster) save(id string) (file []byte, missing []string) {
 }
 
 func (c *fileCluster) restore(file []byte) (*pb.RestoreSnapshotReply, error) {
-	return client.Do(c.t.Context(), c.client(backupPatience).Once(),
+	return client.Do(c.t.Context(), c.client(patience).Once(),
 		func(ctx context.Context, conn *grpc.ClientConn) (*pb.RestoreSnapshotReply, error) {
 			stream, err := pb.NewAdminClient(conn).RestoreSnapshot(ctx)
 			if err != nil {
