@@ -304,7 +304,8 @@ def convert_tables() -> None:
     cases = [
         ("with_sql", "", convert_with_sql),
         ("converted.with_api", "", convert_with_api),
-        ("from_parquet", "USING parquet", convert_with_api),
+        ("parquet_with_sql", "USING parquet", convert_with_sql),
+        ("parquet_with_api", "USING parquet", convert_with_api),
     ]
     for table, using, convert in cases:
         create_shops(table, using)
