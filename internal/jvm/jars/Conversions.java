@@ -1,64 +1,88 @@
 package firesteel;
 
-import java.util.List;
+import java.lang.reflect.Field;
 import org.apache.hadoop.fs.Path;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.analysis.NoSuchTableException;
-import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
-import org.apache.spark.sql.catalyst.plans.logical.SubqueryAlias;
-import org.apache.spark.sql.catalyst.rules.Rule;
+import org.apache.spark.sql.catalyst.optimizer.Optimizer;
 import org.apache.spark.sql.catalyst.rules.RuleExecutor;
 import org.apache.spark.sql.connector.catalog.Identifier;
+import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.connector.catalog.TableCatalog;
 import org.apache.spark.sql.connector.catalog.TableChange;
+import org.apache.spark.sql.execution.datasources.v2.V2SessionCatalog;
 
 /**
- * Removes the mark of DefaultTables from a table that a user converts to Delta Lake. Delta Lake itself leaves such a
- * table unchanged, since it already has that format.
+ * Changes the mark of a table that a user converts to Delta Lake. Delta Lake itself leaves a marked table unchanged,
+ * since it already has that format.
  *
  * <p>CONVERT TO DELTA and DeltaTable.convertToDelta run the same command, but only the statement has a plan that a rule
- * could replace. The command always passes the name of its table to the analyzer, so this rule recognizes that call.
+ * could replace. The command always looks up its table or path in the session catalog. So this class takes the place of
+ * Spark's own catalog behind Delta Lake's, and recognizes that lookup.
  */
-final class Conversions extends Rule<LogicalPlan> {
+final class Conversions extends V2SessionCatalog {
   private static final String COMMAND = "org.apache.spark.sql.delta.commands.ConvertToDeltaCommandBase";
+  /** The name that Scala gives to the optimizer's field. */
+  private static final String MANAGER = "org$apache$spark$sql$catalyst$optimizer$Optimizer$$catalogManager";
 
   private final SparkSession session;
 
-  Conversions(SparkSession session) {
+  private Conversions(SparkSession session) {
+    super(session.sessionState().catalog());
     this.session = session;
   }
 
+  /**
+   * Installs the class in a session while Spark builds its analyzer, which precedes any use of its catalogs. Only the
+   * optimizer can provide the catalog manager at that time.
+   */
+  static void install(SparkSession session) {
+    try {
+      Object manager = Optimizer.class.getField(MANAGER).get(session.sessionState().optimizer());
+      Field catalog = manager.getClass().getDeclaredField("defaultSessionCatalog");
+      catalog.setAccessible(true);
+      catalog.set(manager, new Conversions(session));
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("cannot follow conversions of tables with this Spark version: " + e, e);
+    }
+  }
+
+  /** The namespace of a path is its format. The command converts no path with the format delta. */
   @Override
-  public LogicalPlan apply(LogicalPlan plan) {
-    if (plan instanceof SubqueryAlias && isCalledByCommand()) {
-      unmark(identifierOf((SubqueryAlias) plan));
+  public Table loadTable(Identifier name) {
+    if (!isTargetOfCommand()) {
+      return super.loadTable(name);
     }
-    List<Path> paths = DeltaDirectories.parquetPaths(plan);
-    if (paths.size() == 1 && isCalledByCommand()) {
-      convertDirectory(paths.get(0));
+    boolean isPath = name.name().contains(Path.SEPARATOR);
+    if (!isPath) {
+      convert(name);
+    } else if (String.join(".", name.namespace()).equalsIgnoreCase("parquet")) {
+      DeltaDirectories directories = new DeltaDirectories(session);
+      Path dir = new Path(name.name());
+      if (directories.hasLog(dir)) { // Spark must not list it, since the files of old versions can have other layouts
+        return convert(directories.identifierOf(dir));
+      }
+      directories.checkParquetSource(dir); // a partition of a Delta table also has the files of deleted rows
     }
-    return plan;
+    return super.loadTable(name);
   }
 
-  /** Rejects a partition of a Delta table, since it also has the files of deleted rows. */
-  private void convertDirectory(Path dir) {
-    DeltaDirectories directories = new DeltaDirectories(session);
-    if (directories.hasLog(dir)) {
-      unmark(Identifier.of(new String[] {"delta"}, dir.toString()));
-    } else {
-      directories.checkParquetSource(dir);
-    }
-  }
-
-  /** Reports whether the command has called the analyzer directly. Views and Delta logs cause nested analyses. */
-  private static boolean isCalledByCommand() {
+  /**
+   * Reports whether the current lookup is that of the command's target. The command makes it directly or through the
+   * analyzer. The tables of a view are in a nested analysis, and this class makes lookups of its own.
+   */
+  private static boolean isTargetOfCommand() {
     int analyses = 0;
+    int lookups = 0;
     for (StackTraceElement frame : new Throwable().getStackTrace()) {
-      if (isCall(frame, COMMAND, "isCatalogTable")) {
-        return analyses == 1;
+      if (isCall(frame, COMMAND, "resolveConvertTarget") || isCall(frame, COMMAND, "isCatalogTable")) {
+        return analyses <= 1 && lookups == 1;
       }
       if (isCall(frame, RuleExecutor.class.getName(), "execute")) {
         analyses++;
+      }
+      if (isCall(frame, Conversions.class.getName(), "loadTable")) {
+        lookups++;
       }
     }
     return false;
@@ -68,24 +92,17 @@ final class Conversions extends Rule<LogicalPlan> {
     return frame.getClassName().equals(className) && frame.getMethodName().equals(method);
   }
 
-  /** Only a temporary view has no database. The command then converts the table that the view hides. */
-  private Identifier identifierOf(SubqueryAlias target) {
-    List<Object> qualifier = ScalaValues.toList(ScalaValues.call(target.identifier(), "qualifier"));
-    String database = session.sessionState().catalog().getCurrentDatabase();
-    if (!qualifier.isEmpty()) {
-      database = (String) qualifier.get(qualifier.size() - 1);
-    }
-    return Identifier.of(new String[] {database}, target.alias());
-  }
-
-  private void unmark(Identifier table) {
-    TableCatalog catalog = (TableCatalog) ScalaValues.call(session.sessionState().catalogManager(), "v2SessionCatalog");
+  /** Returns a table, which is converted if it was marked. */
+  private Table convert(Identifier name) {
+    TableCatalog catalog = new DeltaDirectories(session).catalog();
     try {
-      if (DefaultTables.isMarked(catalog.loadTable(table))) {
-        catalog.alterTable(table, TableChange.setProperty(DefaultTables.MARK, "false"));
+      Table table = catalog.loadTable(name);
+      if (Mark.of(table) != Mark.PARQUET) {
+        return table;
       }
+      return catalog.alterTable(name, TableChange.setProperty(Mark.PROPERTY, Mark.CONVERTED.value));
     } catch (NoSuchTableException e) {
-      // The command loads the table next, and reports this error.
+      return super.loadTable(name); // it throws the same exception, which Java cannot declare here
     }
   }
 }

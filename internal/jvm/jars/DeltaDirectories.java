@@ -1,6 +1,7 @@
 package firesteel;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -11,9 +12,12 @@ import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.Path;
 import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.catalyst.analysis.NoSuchTableException;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.streaming.WriteToStream;
 import org.apache.spark.sql.catalyst.util.CaseInsensitiveMap$;
+import org.apache.spark.sql.connector.catalog.Identifier;
+import org.apache.spark.sql.connector.catalog.TableCatalog;
 import org.apache.spark.sql.execution.datasources.DataSource;
 import org.apache.spark.sql.execution.datasources.HadoopFsRelation;
 import org.apache.spark.sql.execution.datasources.InMemoryFileIndex;
@@ -95,6 +99,29 @@ final class DeltaDirectories {
     }
   }
 
+  /** Returns the catalog of the session's Delta tables. */
+  TableCatalog catalog() {
+    return (TableCatalog) ScalaValues.call(session.sessionState().catalogManager(), "v2SessionCatalog");
+  }
+
+  /** Returns the name of the Delta table in a directory. */
+  Identifier identifierOf(Path dir) {
+    try {
+      return Identifier.of(new String[] {"delta"}, dir.getFileSystem(hadoop()).makeQualified(dir).toString());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Returns the mark of the table in a directory, or DELTA if there is none. */
+  Mark markAt(Path dir) {
+    try {
+      return hasLog(dir) ? Mark.of(catalog().loadTable(identifierOf(dir))) : Mark.DELTA;
+    } catch (NoSuchTableException e) { // the session lacks Delta Lake's catalog
+      return Mark.DELTA;
+    }
+  }
+
   private Configuration hadoop() {
     if (hadoop == null) {
       hadoop = session.sessionState().newHadoopConf();
@@ -160,7 +187,7 @@ final class DeltaDirectories {
   }
 
   /** Returns the paths that a plan reads as Parquet without a table. */
-  static List<Path> parquetPaths(LogicalPlan plan) {
+  private static List<Path> parquetPaths(LogicalPlan plan) {
     if (!(plan instanceof LogicalRelation)) {
       return Collections.emptyList();
     }

@@ -6,7 +6,6 @@ import org.apache.spark.sql.catalyst.analysis.NoSuchTableException;
 import org.apache.spark.sql.catalyst.analysis.ResolvedIdentifier;
 import org.apache.spark.sql.catalyst.analysis.ResolvedTable;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
-import org.apache.spark.sql.catalyst.plans.logical.ReplaceTableAsSelect;
 import org.apache.spark.sql.catalyst.plans.logical.SetTableProperties;
 import org.apache.spark.sql.catalyst.plans.logical.TableSpec;
 import org.apache.spark.sql.catalyst.plans.logical.Union;
@@ -15,8 +14,8 @@ import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.connector.catalog.TableCatalog;
 
 /**
- * Keeps the mark of DefaultTables in line with the format that a table would have in stock Spark. There, an overwrite
- * with saveAsTable changes a table to the writer's format, and no RESTORE changes it back to Parquet.
+ * Keeps the Mark of a replaced table in line with what that table would be in stock Spark. There, an overwrite with
+ * saveAsTable changes a table to the writer's format.
  *
  * <p>The rule runs once for each statement, after Spark has resolved it.
  */
@@ -29,51 +28,49 @@ final class FormatChanges extends Rule<LogicalPlan> {
 
   @Override
   public LogicalPlan apply(LogicalPlan plan) {
-    if (plan.nodeName().equals("RestoreTableCommand")) {
-      checkRestore((Table) ScalaValues.call(plan, "sourceTable"));
+    if (!TablePlans.replaces(plan) || !plan.resolved()) {
+      return plan;
     }
-    boolean replacesTable = plan instanceof ReplaceTableAsSelect && plan.resolved();
-    return replacesTable && Overwrites.isFromSaveAsTable(plan) ? withMarkOfWriter(plan) : plan;
+    TableSpec spec = (TableSpec) plan.productElement(TablePlans.SPEC);
+    if (!spec.provider().exists("delta"::equalsIgnoreCase)) {
+      return plan;
+    }
+    ResolvedIdentifier name = (ResolvedIdentifier) plan.productElement(TablePlans.NAME);
+    Table table;
+    try {
+      table = ((TableCatalog) name.catalog()).loadTable(name.identifier());
+    } catch (NoSuchTableException e) { // a new table gets the properties of the plan
+      return plan;
+    }
+    boolean keepsProperties = TablePlans.hasQuery(plan) && Overwrites.isFromSaveAsTable(plan);
+    return keepsProperties ? withMarkOfWriter(plan, spec, table) : withMarkOfHistory(plan, spec, table);
   }
 
-  /** Rejects a version that has the mark if its table has lost it, since RESTORE also restores the properties. */
-  private static void checkRestore(Table version) {
-    Object current = ScalaValues.call(ScalaValues.call(version, "deltaLog"), "unsafeVolatileSnapshot");
-    Object properties = ScalaValues.call(ScalaValues.call(current, "metadata"), "configuration");
-    if (DefaultTables.isMarked(version) && !DefaultTables.isMarkedIn(properties)) {
-      throw new IllegalArgumentException("Version precedes the conversion: it would give " + version.name()
-          + " the rules of Parquet again. Choose a later version from DESCRIBE HISTORY. To restore this one, first set "
-          + "the table property " + DefaultTables.MARK + " to true. " + DefaultFormat.MANUAL);
+  /** Returns a REPLACE that keeps the mark of a converted table. It replaces the properties, but not the history. */
+  private static LogicalPlan withMarkOfHistory(LogicalPlan replace, TableSpec spec, Table table) {
+    if (Mark.of(table) != Mark.CONVERTED || Mark.isSpecifiedIn(spec.properties())) {
+      return replace;
     }
+    return ScalaValues.with(replace, TablePlans.SPEC, TablePlans.withMark(spec, Mark.CONVERTED));
   }
 
   /**
-   * Returns a plan that overwrites a Delta table and then changes its mark, if necessary. Delta Lake keeps the
-   * properties in such an overwrite. Spark runs the commands of a union in order, and stops at the first that fails.
+   * Returns a plan that overwrites a Delta table and then changes its mark, if necessary. Spark runs the commands of a
+   * union in order, and stops at the first that fails.
    */
-  private LogicalPlan withMarkOfWriter(LogicalPlan overwrite) {
-    TableSpec spec = (TableSpec) overwrite.productElement(TablePlans.SPEC);
-    boolean writesDelta = spec.provider().exists("delta"::equalsIgnoreCase);
-    if (!writesDelta || Overwrites.selectsRows(overwrite)) {
+  private LogicalPlan withMarkOfWriter(LogicalPlan overwrite, TableSpec spec, Table table) {
+    boolean writesParquet = Mark.in(spec.properties()) == Mark.PARQUET;
+    boolean replacesParquet = Mark.of(table) == Mark.PARQUET;
+    if (writesParquet == replacesParquet || Overwrites.selectsRows(overwrite)) {
       return overwrite;
     }
-    ResolvedIdentifier name = (ResolvedIdentifier) overwrite.productElement(TablePlans.NAME);
-    TableCatalog catalog = (TableCatalog) name.catalog();
-    Table table;
-    try {
-      table = catalog.loadTable(name.identifier());
-    } catch (NoSuchTableException e) { // a new table gets the properties of the plan
-      return overwrite;
-    }
-    boolean needsMark = DefaultTables.isMarkedIn(spec.properties());
-    if (DefaultTables.isMarked(table) == needsMark) {
-      return overwrite;
-    }
-    if (!needsMark) {
+    if (replacesParquet) {
       Overwrites.checkChangeToDelta(overwrite, table, session.sessionState().conf());
     }
-    Object properties = needsMark ? spec.properties() : DefaultTables.unmark(spec.properties());
-    ResolvedTable target = ResolvedTable.create(catalog, name.identifier(), table);
+    ResolvedIdentifier name = (ResolvedIdentifier) overwrite.productElement(TablePlans.NAME);
+    ResolvedTable target = ResolvedTable.create((TableCatalog) name.catalog(), name.identifier(), table);
+    Mark mark = writesParquet ? Mark.PARQUET : Mark.CONVERTED;
+    Object properties = mark.putIn(spec.properties());
     LogicalPlan change = ScalaValues.create(SetTableProperties.class, Arrays.asList(target, properties));
     Object commands = ScalaValues.toSeq(Arrays.asList(overwrite, change));
     return ScalaValues.create(Union.class, Arrays.asList(commands, false, false));

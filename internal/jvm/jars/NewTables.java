@@ -6,8 +6,6 @@ import org.apache.spark.sql.catalyst.TableIdentifier;
 import org.apache.spark.sql.catalyst.analysis.ResolvedIdentifier;
 import org.apache.spark.sql.catalyst.catalog.CatalogTable;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
-import org.apache.spark.sql.catalyst.plans.logical.ReplaceTable;
-import org.apache.spark.sql.catalyst.plans.logical.ReplaceTableAsSelect;
 import org.apache.spark.sql.catalyst.plans.logical.TableSpec;
 import org.apache.spark.sql.catalyst.plans.logical.V2CreateTablePlan;
 import org.apache.spark.sql.catalyst.rules.Rule;
@@ -67,7 +65,7 @@ final class NewTables extends Rule<LogicalPlan> {
     if (!name.catalog().name().equalsIgnoreCase("spark_catalog")) {
       return hasProvider ? withProvider(plan, spec, PARQUET) : plan;
     }
-    boolean isOverwrite = replaces(plan) && hasProvider;
+    boolean isOverwrite = TablePlans.replaces(plan) && hasProvider;
     if (!usesDelta(plan, spec, name.identifier())) {
       checkLocation(spec, name.identifier());
       LogicalPlan parquet = withProvider(plan, spec, PARQUET);
@@ -77,7 +75,7 @@ final class NewTables extends Rule<LogicalPlan> {
     if (TablePlans.hasQuery(plan)) {
       ColumnTypes.checkNewTable((LogicalPlan) plan.productElement(TablePlans.QUERY));
     }
-    LogicalPlan delta = withProvider(plan, DefaultTables.mark(spec), DELTA);
+    LogicalPlan delta = withProvider(plan, TablePlans.withMark(spec, Mark.PARQUET), DELTA);
     if (spec.location().isEmpty()) {
       delta = PartitionColumns.moveLast(delta, session.sessionState().conf());
     }
@@ -91,7 +89,7 @@ final class NewTables extends Rule<LogicalPlan> {
     // Parquet cannot replace a table. saveAsTable has such a plan only if its table is missing or uses Delta Lake.
     boolean isFromSaveAsTable = spec.provider().isDefined();
     boolean onlyCreates = isFromSaveAsTable && !session.sessionState().catalog().tableExists(identifierOf(name));
-    return replaces(plan) && !onlyCreates;
+    return TablePlans.replaces(plan) && !onlyCreates;
   }
 
   /** Rejects a Parquet table in the directory of a Delta table. */
@@ -108,10 +106,6 @@ final class NewTables extends Rule<LogicalPlan> {
 
   private static TableIdentifier identifierOf(Identifier name) {
     return new TableIdentifier(name.name(), Option.apply(String.join(".", name.namespace())));
-  }
-
-  private static boolean replaces(LogicalPlan plan) {
-    return plan instanceof ReplaceTable || plan instanceof ReplaceTableAsSelect;
   }
 
   private static LogicalPlan withProvider(LogicalPlan plan, TableSpec spec, Option<String> provider) {

@@ -1,9 +1,10 @@
 package firesteel;
 
+import static firesteel.ScalaValues.toOptions;
+
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.SparkSession;
@@ -19,7 +20,6 @@ import org.apache.spark.sql.execution.datasources.CreateTable;
 import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
 import org.apache.spark.sql.internal.SQLConf;
 import org.apache.spark.sql.types.StructType;
-import scala.Tuple2;
 
 /** Makes an overwrite with DefaultFormat replace what it replaces in stock Spark. */
 final class Overwrites {
@@ -35,9 +35,9 @@ final class Overwrites {
    * Delta Lake only to this one.
    */
   static void checkOptions(LogicalPlan plan, TableSpec spec) {
-    Map<String, String> given = toMap(spec.options());
+    Map<String, String> given = toOptions(spec.options());
     if (TablePlans.hasQuery(plan)) {
-      given.putAll(toMap(plan.productElement(TablePlans.WRITE_OPTIONS)));
+      given.putAll(toOptions(plan.productElement(TablePlans.WRITE_OPTIONS)));
     }
     if (given.containsKey(PARTITION_MODE)) {
       throw DefaultFormat.notSufficient("the option " + PARTITION_MODE + " replaces other rows in Delta Lake than in "
@@ -51,7 +51,7 @@ final class Overwrites {
    */
   static void checkInsertOption(OverwriteByExpression overwrite) {
     boolean isPartitioned = ((DataSourceV2Relation) overwrite.table()).table().partitioning().length > 0;
-    if (isPartitioned && "dynamic".equalsIgnoreCase(toMap(overwrite.writeOptions()).get(PARTITION_MODE))) {
+    if (isPartitioned && "dynamic".equalsIgnoreCase(toOptions(overwrite.writeOptions()).get(PARTITION_MODE))) {
       throw new IllegalArgumentException("Option not supported by insertInto: stock Spark ignores " + PARTITION_MODE
           + " and replaces all partitions. Remove the option, and set spark.sql.sources." + PARTITION_MODE
           + "=dynamic to keep the other partitions. " + DefaultFormat.MANUAL);
@@ -64,7 +64,7 @@ final class Overwrites {
    */
   static LogicalPlan ofDelta(LogicalPlan plan) {
     Object options = plan.productElement(TablePlans.WRITE_OPTIONS);
-    Map<String, String> given = toMap(options);
+    Map<String, String> given = toOptions(options);
     boolean isComplete = !selectsRows(plan);
     if (isComplete) {
       options = ScalaValues.updated(options, PARTITION_MODE, "static");
@@ -78,14 +78,16 @@ final class Overwrites {
 
   /** Tells saveAsTable from SQL and writeTo, which replace a table's properties too. Delta Lake uses the same signs. */
   static boolean isFromSaveAsTable(LogicalPlan plan) {
-    boolean hasOption = toMap(plan.productElement(TablePlans.WRITE_OPTIONS)).containsKey(FROM_SAVE_AS_TABLE);
+    if (toOptions(plan.productElement(TablePlans.WRITE_OPTIONS)).containsKey(FROM_SAVE_AS_TABLE)) {
+      return true;
+    }
     Stream<StackTraceElement> frames = Arrays.stream(new Throwable().getStackTrace());
-    return hasOption || frames.anyMatch(frame -> frame.getClassName().endsWith(".DataFrameWriter"));
+    return frames.anyMatch(frame -> frame.getClassName().endsWith(".DataFrameWriter"));
   }
 
   /** Reports whether the options of an overwrite limit it to some rows. */
   static boolean selectsRows(LogicalPlan plan) {
-    Map<String, String> given = toMap(plan.productElement(TablePlans.WRITE_OPTIONS));
+    Map<String, String> given = toOptions(plan.productElement(TablePlans.WRITE_OPTIONS));
     return Stream.of("replaceWhere", "replaceOn", "replaceUsing").anyMatch(given::containsKey);
   }
 
@@ -94,7 +96,7 @@ final class Overwrites {
    * Stock Spark would drop the Parquet table with all of them, but the user may rely on either result.
    */
   static void checkChangeToDelta(LogicalPlan plan, Table table, SQLConf conf) {
-    Map<String, String> given = toMap(plan.productElement(TablePlans.WRITE_OPTIONS));
+    Map<String, String> given = toOptions(plan.productElement(TablePlans.WRITE_OPTIONS));
     List<String> partitions = PartitionColumns.namesOf(Arrays.asList(table.partitioning()));
     String mode = given.getOrDefault(PARTITION_MODE, conf.getConfString("spark.sql.sources." + PARTITION_MODE));
     boolean keepsPartitions = mode.equalsIgnoreCase("dynamic") && !partitions.isEmpty();
@@ -125,7 +127,7 @@ final class Overwrites {
   @SuppressWarnings("unchecked")
   static LogicalPlan ofPartition(InsertIntoStatement insert, SparkSession session) {
     boolean isResolvedOverwrite = insert.overwrite() && insert.query().resolved();
-    if (!isResolvedOverwrite || !DefaultTables.isMarked(insert.table())) {
+    if (!isResolvedOverwrite || Mark.ofTarget(insert.table()) != Mark.PARQUET) {
       return insert;
     }
     Table table = ((DataSourceV2Relation) insert.table()).table();
@@ -138,15 +140,5 @@ final class Overwrites {
     Rule<LogicalPlan> resolve =
         (Rule<LogicalPlan>) ScalaValues.call(session.sessionState().analyzer(), "ResolveInsertInto");
     return SQLConf.withExistingConf(conf, () -> resolve.apply(insert));
-  }
-
-  /** Returns a copy of a Scala map of options, whose names ignore case. */
-  private static Map<String, String> toMap(Object options) {
-    Map<String, String> copy = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-    for (Object entry : ScalaValues.toList(options)) {
-      Tuple2<?, ?> option = (Tuple2<?, ?>) entry;
-      copy.put((String) option._1(), (String) option._2());
-    }
-    return copy;
   }
 }

@@ -48,7 +48,7 @@ final class PartitionColumns {
       return add;
     }
     Table table = ((ResolvedTable) add.table()).table();
-    if (!DefaultTables.isMarked(table)) {
+    if (Mark.of(table) != Mark.PARQUET) {
       return add;
     }
     List<String> dataColumns = new ArrayList<>(Arrays.asList(table.schema().fieldNames()));

@@ -6,7 +6,10 @@ import java.lang.reflect.InvocationTargetException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import scala.Product;
+import scala.Tuple2;
 import scala.collection.JavaConverters;
 
 /**
@@ -73,6 +76,16 @@ final class ScalaValues {
       elements.add(iterator.next());
     }
     return elements;
+  }
+
+  /** Returns a copy of a Scala map of options, whose names ignore case. */
+  static Map<String, String> toOptions(Object options) {
+    Map<String, String> copy = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    for (Object entry : toList(options)) {
+      Tuple2<?, ?> option = (Tuple2<?, ?>) entry;
+      copy.put((String) option._1(), (String) option._2());
+    }
+    return copy;
   }
 
   /** Returns a Scala Seq with the elements of a list. */

@@ -13,7 +13,7 @@ import org.apache.spark.sql.internal.VariableSubstitution;
 import scala.Option;
 
 /**
- * Keeps the mark of DefaultTables off a copy that would also use Delta Lake in stock Spark. Those copies are a CLONE
+ * Keeps the Mark of a table off a copy that would be the same Delta table in stock Spark. Those copies are a CLONE
  * and a CREATE TABLE LIKE with USING delta, for which Delta Lake copies all properties. Rejects a copy that Delta Lake
  * would give another format or other rows than in stock Spark.
  */
@@ -47,38 +47,44 @@ final class TableCopies {
 
   private static LogicalPlan ofSparkLike(LogicalPlan like) {
     Object source = like.productElement(SOURCE_OF_LIKE);
-    boolean copiesMark = source instanceof ResolvedTable && DefaultTables.isMarked(((ResolvedTable) source).table());
-    if (!copiesMark) {
+    Mark copied = source instanceof ResolvedTable ? Mark.of(((ResolvedTable) source).table()) : Mark.DELTA;
+    if (copied == Mark.DELTA) {
       return like;
     }
     Option<?> provider = (Option<?>) ScalaValues.call(like, "provider");
     Option<?> location = (Option<?>) ScalaValues.call(like, "location");
-    checkFormat(provider, (Option<?>) ScalaValues.call(like, "serdeInfo"), location);
+    if (copied == Mark.PARQUET) {
+      checkFormat(provider, (Option<?>) ScalaValues.call(like, "serdeInfo"), location);
+    }
     Object given = like.productElement(PROPERTIES_OF_LIKE);
-    if (keepsMark(provider, given)) {
+    if (keepsMark(copied, provider, given)) {
       return like;
     }
-    return ScalaValues.with(like, PROPERTIES_OF_LIKE, DefaultTables.unmark(given));
+    return ScalaValues.with(like, PROPERTIES_OF_LIKE, Mark.DELTA.putIn(given));
   }
 
   private static LogicalPlan ofDeltaLike(LogicalPlan create, SparkSession session) {
     CatalogTable table = (CatalogTable) create.productElement(TABLE_OF_CREATE);
-    if (!DefaultTables.isMarkedIn(table.properties())) {
+    Mark copied = Mark.in(table.properties());
+    if (copied == Mark.DELTA) {
       return create;
     }
     CreateTableLikeCommand like = statementOf(create, session);
     CatalogStorageFormat storage = like.fileFormat();
-    checkFormat(like.provider(), storage.inputFormat(), storage.locationUri());
-    if (keepsMark(like.provider(), like.properties())) {
+    if (copied == Mark.PARQUET) {
+      checkFormat(like.provider(), storage.inputFormat(), storage.locationUri());
+    }
+    if (keepsMark(copied, like.provider(), like.properties())) {
       return create;
     }
-    CatalogTable unmarked = ScalaValues.with(table, PROPERTIES_OF_TABLE, DefaultTables.unmark(table.properties()));
+    CatalogTable unmarked = ScalaValues.with(table, PROPERTIES_OF_TABLE, Mark.DELTA.putIn(table.properties()));
     return ScalaValues.with(create, TABLE_OF_CREATE, unmarked);
   }
 
-  /** Reports whether the table of a LIKE keeps the mark. The arguments are its USING and its TBLPROPERTIES. */
-  private static boolean keepsMark(Option<?> provider, Object properties) {
-    return provider.isEmpty() || DefaultTables.isMarkedIn(properties);
+  /** Reports whether the table of a LIKE keeps a mark. The other arguments are its USING and its TBLPROPERTIES. */
+  private static boolean keepsMark(Mark copied, Option<?> provider, Object properties) {
+    boolean copiesParquet = copied == Mark.PARQUET && provider.isEmpty();
+    return copiesParquet || Mark.in(properties) == Mark.PARQUET;
   }
 
   /** Parses the statement again, because Delta Lake has already replaced its plan with one that lacks the format. */
@@ -97,19 +103,27 @@ final class TableCopies {
   }
 
   private static LogicalPlan ofClone(LogicalPlan create, LogicalPlan clone, SparkSession session) {
+    DeltaDirectories directories = new DeltaDirectories(session);
     Object source = ScalaValues.call(clone, "sourceTable");
-    boolean clonesParquet = source.getClass().getSimpleName().equals("CloneParquetSource");
-    if (clonesParquet) {
-      new DeltaDirectories(session).checkParquetSource((Path) ScalaValues.call(source, "dataPath"));
-      return create;
+    Mark copied = Mark.DELTA;
+    if (source.getClass().getSimpleName().equals("CloneParquetSource")) {
+      directories.checkParquetSource((Path) ScalaValues.call(source, "dataPath"));
+    } else {
+      ConvertedVersions.checkClone(source);
+      copied = Mark.inMetadataOf(source);
     }
-    Object copied = ScalaValues.call(ScalaValues.call(source, "metadata"), "configuration");
     Object given = clone.productElement(PROPERTIES_OF_CLONE);
-    if (!DefaultTables.isMarkedIn(copied) || DefaultTables.isMarkedIn(given)) {
+    if (Mark.isSpecifiedIn(given)) {
       return create;
     }
-    LogicalPlan unmarked = ScalaValues.with(clone, PROPERTIES_OF_CLONE, DefaultTables.unmark(given));
-    return ScalaValues.with(create, QUERY_OF_CREATE, Option.apply(unmarked));
+    // A CLONE that replaces a table continues its history.
+    Mark replaced = directories.markAt((Path) ScalaValues.call(clone, "targetPath"));
+    Mark mark = replaced == Mark.CONVERTED ? Mark.CONVERTED : Mark.DELTA;
+    if (mark == copied) {
+      return create;
+    }
+    LogicalPlan marked = ScalaValues.with(clone, PROPERTIES_OF_CLONE, mark.putIn(given));
+    return ScalaValues.with(create, QUERY_OF_CREATE, Option.apply(marked));
   }
 
   /** Rejects a LIKE whose table must not use Delta Lake. The arguments are its USING, STORED AS and LOCATION. */

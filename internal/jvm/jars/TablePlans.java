@@ -1,8 +1,11 @@
 package firesteel;
 
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
+import org.apache.spark.sql.catalyst.plans.logical.ReplaceTable;
+import org.apache.spark.sql.catalyst.plans.logical.ReplaceTableAsSelect;
+import org.apache.spark.sql.catalyst.plans.logical.TableSpec;
 
-/** The positions of the fields of Spark's plans that create or replace a table, for ScalaValues. */
+/** Reads Spark's plans that create or replace a table. The constants are the positions of fields, for ScalaValues. */
 final class TablePlans {
   static final int NAME = 0;
   /** Exists only in a plan without a query. */
@@ -12,11 +15,21 @@ final class TablePlans {
   static final int SPEC = 3;
   /** Exists only in a plan with a query. */
   static final int WRITE_OPTIONS = 4;
+  private static final int PROPERTIES_OF_SPEC = 0;
 
   private TablePlans() {}
+
+  static boolean replaces(LogicalPlan plan) {
+    return plan instanceof ReplaceTable || plan instanceof ReplaceTableAsSelect;
+  }
 
   /** Reports whether a plan fills its table with the rows of a query. */
   static boolean hasQuery(LogicalPlan plan) {
     return plan.productElement(QUERY) instanceof LogicalPlan;
+  }
+
+  /** Returns the definition of a table with a mark among its properties. */
+  static TableSpec withMark(TableSpec spec, Mark mark) {
+    return ScalaValues.with(spec, PROPERTIES_OF_SPEC, mark.putIn(spec.properties()));
   }
 }

@@ -78,10 +78,11 @@ var (
 	// default format of a Delta Lake catalog.
 	Writes = Jar{File: "writes.jar", Source: "SharedPaths.java", Class: "firesteel.SharedPaths",
 		Library: "delta-storage-3.2.0.jar",
-		Helpers: "AbandonedStaging CheckedListings ClassFiles ColumnTypes Conversions CurrentDefinitions " +
-			"CurrentTables DefaultFormat DefaultTables DeltaDirectories DeltaOnFiles DeltaOnS3 DeniedPaths " +
-			"FormatChanges LocalMaster NewTables Overwrites PartitionColumns SafeWrites ScalaValues SharedPathsProbe " +
-			"StageOutput StreamCheckpoints StreamRecord StreamsToTables TableCopies TableLocations TablePlans"}
+		Helpers: "AbandonedStaging CheckedListings ClassFiles ColumnTypes Conversions ConvertedVersions " +
+			"CurrentDefinitions CurrentTables DefaultFormat DefaultTables DeltaDirectories DeltaOnFiles DeltaOnS3 " +
+			"DeniedPaths FormatChanges LocalMaster Mark NewTables Overwrites PartitionColumns SafeWrites ScalaValues " +
+			"SharedPathsProbe StageOutput StreamCheckpoints StreamRecord StreamsToTables TableCopies TableLocations " +
+			"TablePlans"}
 
 	// All lists the jars for the generator and the test.
 	All = []Jar{Canary, Catalog, Connect, HadoopFetch, History, Loan, Loss, Packages, Resolver, Storage,

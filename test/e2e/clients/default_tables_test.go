@@ -42,7 +42,13 @@ for table, using in [("like_default", ""), ("like_delta", "USING delta")]:
     spark.sql(f"CREATE TABLE {table} LIKE original {using}")
     spark.sql(f"INSERT INTO {table} SELECT * FROM original")
 spark.sql("CONVERT TO DELTA with_sql")
+fails(lambda: spark.sql("RESTORE TABLE with_sql TO VERSION AS OF 0"), "History precedes the conversion")
+spark.sql("ALTER TABLE with_sql SET TBLPROPERTIES (firesteel.defaultFormat = false)")
 fails(lambda: spark.sql("RESTORE TABLE with_sql TO VERSION AS OF 0"), "Version precedes the conversion")
+spark.sql("CREATE TABLE by_path (shop STRING, day STRING) PARTITIONED BY (day)")
+location = spark.sql("DESCRIBE DETAIL by_path").collect()[0].location
+spark.sql("CONVERT TO DELTA parquet.` + "`{}`" + ` PARTITIONED BY (day STRING)".format(location))
+spark.sql("INSERT INTO by_path VALUES ('web', 'a')")
 shops = spark.table("original")
 fails(lambda: shops.select("shop").write.saveAsTable("overwritten", "delta", "overwrite"), "changes the format")
 for table in ["overwritten", "reverted"]:
@@ -57,7 +63,11 @@ fails(lambda: own_mode.insertInto("original", overwrite=True), "Option not suppo
 	c.run(c.bobsLaptop, "clusterctl submit --conf spark.cores.max=1 convert.py")
 	c.ana.Run(`
 assert rows("SELECT p.x, p.y FROM points") == [(1, 2), (3, 4)]  # stock Spark assigns the fields by position
-for table in ["cloned", "like_delta", "with_sql", "with_api", "overwritten"]:
+for table in ["original", "with_sql", "cloned"]:
+    assert rows(f"SELECT shop, day FROM {table} VERSION AS OF 0") == [("web", "a")], table
+for table in ["with_api", "by_path", "overwritten"]:
+    fails(lambda: spark.read.option("versionAsOf", 1).table(table).collect(), "History precedes the conversion")
+for table in ["cloned", "like_delta", "with_sql", "with_api", "by_path", "overwritten"]:
     assert add_column_and_overwrite(table) == as_delta, table
 for table in ["original", "like_default", "reverted"]:
     assert add_column_and_overwrite(table) == as_parquet, table`)

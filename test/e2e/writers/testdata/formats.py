@@ -268,7 +268,7 @@ def copy_tables() -> None:
     for clause in ["USING csv", "STORED AS ORC", f"LOCATION '{here}/like'"]:
         expect_error(partial(spark.sql, "CREATE TABLE rejected LIKE original " + clause), "not supported by LIKE")
     spark.sql("INSERT INTO original VALUES ('web', 'a')")
-    location = spark.sql("DESCRIBE DETAIL original").collect()[0].location
+    location = location_of("original")
     expect_error(partial(spark.sql, f"CREATE TABLE rejected SHALLOW CLONE parquet.`{location}`"), "read as Parquet")
 
 
@@ -283,6 +283,10 @@ def convert_with_api(name: str) -> None:
 
 def create_shops(table: str, using: str = "") -> None:
     spark.sql(f"CREATE TABLE {table} {using} PARTITIONED BY (day) AS SELECT 'web' AS shop, 'a' AS day")
+
+
+def location_of(table: str) -> str:
+    return str(spark.sql(f"DESCRIBE DETAIL {table}").collect()[0].location)
 
 
 def mark_of(table: str) -> str:
@@ -317,11 +321,24 @@ def convert_tables() -> None:
 def convert_paths() -> None:
     """Only the directory of a whole table stands for that table."""
     create_shops("by_path")
-    location = spark.sql("DESCRIBE DETAIL by_path").collect()[0].location
+    location = location_of("by_path")
     expect_error(partial(convert_with_sql, f"parquet.`{location}/day=a`"), "Delta table read as Parquet")
+    assert mark_of("by_path") == "true"
+    for convert in [convert_with_sql, convert_with_api]:
+        convert(f"delta.`{location}`")  # it does nothing in stock Spark
     assert mark_of("by_path") == "true"
     convert_with_sql(f"parquet.`{location}` PARTITIONED BY (day STRING)")
     expect_converted("by_path")
+
+    # Spark cannot read these directories as Parquet. One is empty, and the other has the files of two layouts.
+    spark.sql("CREATE TABLE empty (shop STRING, day STRING) PARTITIONED BY (day)")
+    convert_with_sql(f"parquet.`{location_of('empty')}` PARTITIONED BY (day STRING)")
+    spark.sql("INSERT INTO empty VALUES ('web', 'a')")
+    expect_converted("empty")
+    orders("b").write.partitionBy("shop", "amount").saveAsTable("repartitioned")
+    spark.sql("SELECT 'web' AS shop, 'a' AS day").write.saveAsTable("repartitioned", None, "overwrite", "day")
+    convert_with_api(f"parquet.`{location_of('repartitioned')}`")
+    expect_converted("repartitioned")
 
     spark.range(1).write.parquet(str(here / "converted"))
     for convert in [convert_with_sql, convert_with_api]:
@@ -359,12 +376,64 @@ def save_with_other_formats() -> None:
 
     expect_error(partial(bad.write.saveAsTable, "changed", mode="overwrite"), "bad value")
     spark.table("changed").write.saveAsTable("changed", mode="overwrite", replaceWhere="day = 'a'")
-    assert mark_of("changed") == "false"
+    assert mark_of("changed") == "converted"
     shops.write.saveAsTable("changed", mode="overwrite", partitionBy="day")
     spark.sql("ALTER TABLE changed ADD COLUMN note STRING")
     assert [tuple(row) for row in spark.table("changed").collect()] == [("web", None, "a")]
     shops.write.saveAsTable("changed", "delta", "overwrite", "day", overwriteSchema=True)
     expect_converted("changed")
+
+
+def accept_history(table: str) -> None:
+    """Follows the advice of the error."""
+    spark.sql(f"ALTER TABLE {table} SET TBLPROPERTIES (firesteel.defaultFormat = false)")
+
+
+def read_converted_versions() -> None:
+    """Version 1 of this table has two rows. In stock Spark, it would be the DELETE that follows the conversion."""
+    create_shops("versions", "TBLPROPERTIES (delta.enableChangeDataFeed = true)")
+    spark.sql("INSERT INTO versions VALUES ('app', 'b')")
+    assert spark.sql("SELECT * FROM versions VERSION AS OF 0").count() == 1
+    convert_with_sql("versions")
+    spark.sql("DELETE FROM versions WHERE day = 'b'")
+    location = location_of("versions")
+    queries: list[Callable[[], DataFrame]] = [
+        partial(spark.sql, "SELECT * FROM versions VERSION AS OF 1"),
+        partial(spark.sql, "SELECT * FROM range(2) WHERE 2 = (SELECT count(*) FROM versions VERSION AS OF 1)"),
+        partial(spark.sql, "SELECT * FROM table_changes('versions', 0, 1)"),
+        lambda: spark.read.option("versionAsOf", 1).table("versions"),
+        lambda: spark.read.format("delta").option("versionAsOf", 1).load(location),
+        lambda: spark.read.format("delta").load(location + "@v1"),
+    ]
+    others: list[Callable[[], DataFrame]] = [
+        partial(spark.sql, "CREATE TABLE at_version SHALLOW CLONE versions VERSION AS OF 1"),
+        partial(spark.sql, f"CREATE TABLE at_path SHALLOW CLONE delta.`{location}@v1`"),
+        partial(spark.sql, "CREATE TABLE of_version AS SELECT * FROM versions VERSION AS OF 1"),
+        lambda: spark.readStream.option("startingVersion", 1).table("versions"),
+        lambda: spark.readStream.format("delta").option("startingTimestamp", "2020-01-01").load(location),
+    ]
+    for statement in queries + others:
+        expect_error(statement, "History precedes the conversion")
+    assert spark.readStream.option("startingVersion", "latest").table("versions").isStreaming
+    assert spark.table("versions").count() == 1
+
+    accept_history("versions")
+    assert [query().count() for query in queries] == [2] * len(queries)
+    for statement in others:
+        statement()
+    assert [spark.table(table).count() for table in ["at_version", "at_path", "of_version"]] == [2, 2, 2]
+
+
+def copy_and_replace_converted_table() -> None:
+    """A copy has a history of its own, and a replaced table continues its history."""
+    create_shops("replaced")
+    convert_with_sql("replaced")
+    for table, clause, rows in [("new_clone", "SHALLOW CLONE", 1), ("new_like", "LIKE", 0)]:
+        spark.sql(f"CREATE TABLE {table} {clause} replaced")
+        assert spark.sql(f"SELECT * FROM {table} VERSION AS OF 0").count() == rows
+    for clause in ["USING delta AS SELECT 'app' AS shop", "(shop STRING) USING delta", "SHALLOW CLONE new_clone"]:
+        spark.sql("CREATE OR REPLACE TABLE replaced " + clause)
+        expect_error(partial(spark.sql, "SELECT * FROM replaced VERSION AS OF 1"), "History precedes the conversion")
 
 
 def restore_converted_table() -> None:
@@ -373,6 +442,8 @@ def restore_converted_table() -> None:
     convert_with_sql("restored")
     spark.sql("DELETE FROM restored")
     restore = "RESTORE TABLE restored TO VERSION AS OF "
+    expect_error(partial(spark.sql, restore + "1"), "History precedes the conversion")
+    accept_history("restored")
     expect_error(partial(spark.sql, restore + "0"), "Version precedes the conversion")
     spark.sql(restore + "1")
     expect_converted("restored")
@@ -390,6 +461,27 @@ def place_columns() -> None:
     spark.sql("ALTER TABLE placed ADD COLUMNS (clerk STRING, till STRING)")
     spark.sql("ALTER TABLE placed ALTER COLUMN note FIRST")
     assert spark.table("placed").columns == ["note", "shop", "day", "clerk", "till"]
+
+
+def overwrite_older_table() -> None:
+    """A catalog of 0.9.0 has created the table, and has then switched to the default format."""
+    default = str(spark.conf.get("spark.sql.sources.default"))
+    spark.conf.set("spark.sql.sources.default", "delta")
+    orders("a", "b").write.partitionBy("day").saveAsTable("older")
+    spark.conf.set("spark.sql.sources.default", default)
+    spark.sql("INSERT INTO older VALUES ('c', 'web', 7)")
+    orders("d").write.saveAsTable("older", mode="append")
+    assert days("older") == ["a", "b", "c", "d"]
+
+    orders("e").write.partitionBy("day").saveAsTable("older", mode="overwrite")
+    spark.sql("INSERT INTO older VALUES ('web', 7, 'f')")
+    assert mark_of("older") == "true"
+    assert days("older") == ["e", "f"]
+    assert spark.sql("SELECT * FROM older VERSION AS OF 2").count() == 4
+    spark.sql("RESTORE TABLE older TO VERSION AS OF 1")
+    assert days("older") == ["a", "b", "c"]
+    assert spark.table("older").columns == ["day", "shop", "amount"]
+    assert mark_of("older") != "true"
 
 
 def use_delta_for_paths() -> None:
@@ -423,6 +515,9 @@ if has_delta:
     convert_paths()
     convert_views()
     save_with_other_formats()
+    read_converted_versions()
+    copy_and_replace_converted_table()
     restore_converted_table()
     place_columns()
+    overwrite_older_table()
     use_delta_for_paths()
