@@ -43,16 +43,17 @@ final class Conversions extends V2SessionCatalog {
       catalog.setAccessible(true);
       catalog.set(manager, new Conversions(session));
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("cannot follow conversions of tables with this Spark version: " + e, e);
+      throw ScalaValues.unsupported(e);
     }
   }
 
-  /** The namespace of a path is its format. The command converts no path with the format delta. */
+  /** Loads a table, and first converts it if it is the target of the command. */
   @Override
   public Table loadTable(Identifier name) {
     if (!isTargetOfCommand()) {
       return super.loadTable(name);
     }
+    // The namespace of a path is its format. The command converts no path with the format delta.
     boolean isPath = name.name().contains(Path.SEPARATOR);
     if (!isPath) {
       convert(name);
@@ -60,7 +61,7 @@ final class Conversions extends V2SessionCatalog {
       DeltaDirectories directories = new DeltaDirectories(session);
       Path dir = new Path(name.name());
       if (directories.hasLog(dir)) { // Spark must not list it, since the files of old versions can have other layouts
-        return convert(directories.identifierOf(dir));
+        return convert(DeltaTables.nameOf(dir, session));
       }
       directories.checkParquetSource(dir); // a partition of a Delta table also has the files of deleted rows
     }
@@ -94,7 +95,7 @@ final class Conversions extends V2SessionCatalog {
 
   /** Returns a table, which is converted if it was marked. */
   private Table convert(Identifier name) {
-    TableCatalog catalog = new DeltaDirectories(session).catalog();
+    TableCatalog catalog = DeltaTables.catalogOf(session);
     try {
       Table table = catalog.loadTable(name);
       if (Mark.of(table) != Mark.PARQUET) {

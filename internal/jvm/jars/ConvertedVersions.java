@@ -1,5 +1,7 @@
 package firesteel;
 
+import static firesteel.ScalaValues.isA;
+
 import java.util.Map;
 import org.apache.hadoop.fs.Path;
 import org.apache.spark.sql.SparkSession;
@@ -18,7 +20,7 @@ import scala.Option;
  * with its conversion as version 0, so a number means another version there. No plan shows whether a program has taken
  * its number from the actual history, or whether it has specified a time instead.
  *
- * <p>The rule runs once for each statement, subquery and step of a DataFrame, after Spark has resolved it.
+ * <p>The rule runs while Spark resolves a plan, because commands such as MERGE later hide their queries.
  */
 final class ConvertedVersions extends Rule<LogicalPlan> {
   private static final String STARTING_VERSION = "startingVersion";
@@ -32,11 +34,11 @@ final class ConvertedVersions extends Rule<LogicalPlan> {
 
   @Override
   public LogicalPlan apply(LogicalPlan plan) {
-    if (!plan.analyzed()) { // an earlier step of the DataFrame has been checked
-      checkNode(plan);
-      ScalaValues.toList(ScalaValues.call(plan, "children")).forEach(child -> apply((LogicalPlan) child));
+    if (plan.analyzed()) { // it has been checked in an earlier step of its DataFrame
+      return plan;
     }
-    return plan;
+    checkNode(plan);
+    return plan.mapChildren(this::apply);
   }
 
   private void checkNode(LogicalPlan plan) {
@@ -72,7 +74,7 @@ final class ConvertedVersions extends Rule<LogicalPlan> {
     Map<String, String> options = ScalaValues.toOptions(source.options());
     if (startsInHistory(options) && options.containsKey("path")) {
       Path dir = new Path(options.get("path"));
-      check(new DeltaDirectories(session).markAt(dir), dir);
+      check(DeltaTables.markAt(dir, session), dir);
     }
   }
 
@@ -80,9 +82,10 @@ final class ConvertedVersions extends Rule<LogicalPlan> {
     return options.containsKey(STARTING_TIME) || !options.getOrDefault(STARTING_VERSION, "latest").equals("latest");
   }
 
-  /** Checks the source of a CLONE, which is not a node of the plan. It must be a Delta table. */
+  /** Checks the CloneDeltaSource of a CLONE, which is not a node of the plan. */
   static void checkClone(Object source) {
     Object table = ScalaValues.field(source, "sourceTable");
+    // The field is lazy, and the constructor of the source has initialized it.
     if (((Option<?>) ScalaValues.field(table, "timeTravelSpec")).isDefined()) {
       checkTableOf(table);
     }
@@ -115,10 +118,5 @@ final class ConvertedVersions extends Rule<LogicalPlan> {
           + "conversion. To use the versions that DESCRIBE HISTORY shows, first run ALTER TABLE with "
           + "SET TBLPROPERTIES (" + Mark.PROPERTY + " = false). " + DefaultFormat.MANUAL);
     }
-  }
-
-  /** Compares names, since this jar does not see Delta Lake's classes, and Spark has moved some of its own. */
-  private static boolean isA(Object object, String simpleName) {
-    return object.getClass().getSimpleName().equals(simpleName);
   }
 }

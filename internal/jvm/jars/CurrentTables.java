@@ -58,8 +58,8 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
     });
     extensions.injectResolutionRule(NewTables::new);
     extensions.injectResolutionRule(DefaultTables::new);
+    extensions.injectResolutionRule(ConvertedVersions::new);
     extensions.injectPostHocResolutionRule(FormatChanges::new);
-    extensions.injectPostHocResolutionRule(ConvertedVersions::new);
     extensions.injectPreCBORule(RefreshFiles::new);
     extensions.injectCheckRule(session -> plan -> {
       if (plan instanceof WriteToStream) { // Spark does not optimize it
@@ -87,7 +87,7 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
   }
 
   private static boolean isOfSink(FileIndex index) {
-    return index.getClass().getSimpleName().equals(SINK_INDEX);
+    return ScalaValues.isA(index, SINK_INDEX);
   }
 
   /** Reports whether two definitions have their files in the same places and formats. */

@@ -1,7 +1,6 @@
 package firesteel;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -12,12 +11,8 @@ import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.Path;
 import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.SparkSession;
-import org.apache.spark.sql.catalyst.analysis.NoSuchTableException;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.streaming.WriteToStream;
-import org.apache.spark.sql.catalyst.util.CaseInsensitiveMap$;
-import org.apache.spark.sql.connector.catalog.Identifier;
-import org.apache.spark.sql.connector.catalog.TableCatalog;
 import org.apache.spark.sql.execution.datasources.DataSource;
 import org.apache.spark.sql.execution.datasources.HadoopFsRelation;
 import org.apache.spark.sql.execution.datasources.InMemoryFileIndex;
@@ -77,7 +72,7 @@ final class DeltaDirectories {
       }
     } else if (plan instanceof WriteToStream) {
       checkSink(((WriteToStream) plan).sink());
-    } else if (plan.getClass().getSimpleName().equals("StreamingRelation")) { // its package depends on Spark's version
+    } else if (ScalaValues.isA(plan, "StreamingRelation")) {
       checkSource((DataSource) ScalaValues.call(plan, "dataSource"));
     } else if (plan instanceof InsertIntoHadoopFsRelationCommand) {
       InsertIntoHadoopFsRelationCommand write = (InsertIntoHadoopFsRelationCommand) plan;
@@ -99,29 +94,6 @@ final class DeltaDirectories {
     }
   }
 
-  /** Returns the catalog of the session's Delta tables. */
-  TableCatalog catalog() {
-    return (TableCatalog) ScalaValues.call(session.sessionState().catalogManager(), "v2SessionCatalog");
-  }
-
-  /** Returns the name of the Delta table in a directory. */
-  Identifier identifierOf(Path dir) {
-    try {
-      return Identifier.of(new String[] {"delta"}, dir.getFileSystem(hadoop()).makeQualified(dir).toString());
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  /** Returns the mark of the table in a directory, or DELTA if there is none. */
-  Mark markAt(Path dir) {
-    try {
-      return hasLog(dir) ? Mark.of(catalog().loadTable(identifierOf(dir))) : Mark.DELTA;
-    } catch (NoSuchTableException e) { // the session lacks Delta Lake's catalog
-      return Mark.DELTA;
-    }
-  }
-
   private Configuration hadoop() {
     if (hadoop == null) {
       hadoop = session.sessionState().newHadoopConf();
@@ -134,17 +106,17 @@ final class DeltaDirectories {
   }
 
   private void checkSource(DataSource source) {
-    Option<String> path = CaseInsensitiveMap$.MODULE$.apply(source.options()).get("path");
-    boolean readsPath = source.catalogTable().isEmpty() && path.isDefined();
+    String path = ScalaValues.toOptions(source.options()).get("path");
+    boolean readsPath = source.catalogTable().isEmpty() && path != null;
     if (readsPath && ParquetFileFormat.class.isAssignableFrom(source.providingClass())) {
-      checkRead(tableDirectory(new Path(path.get())));
+      checkRead(tableDirectory(new Path(path)));
     }
   }
 
   private void checkSink(Object sink) {
     if (isOfDelta(sink, "DeltaSink")) {
       checkDeltaWrite((Path) ScalaValues.call(sink, "path"));
-    } else if (sink.getClass().getSimpleName().equals("FileStreamSink")) { // its package depends on Spark's version
+    } else if (ScalaValues.isA(sink, "FileStreamSink")) {
       checkFileWrite(new Path((String) ScalaValues.field(sink, "path")));
     }
   }

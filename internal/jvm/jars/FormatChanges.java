@@ -32,7 +32,7 @@ final class FormatChanges extends Rule<LogicalPlan> {
       return plan;
     }
     TableSpec spec = (TableSpec) plan.productElement(TablePlans.SPEC);
-    if (!spec.provider().exists("delta"::equalsIgnoreCase)) {
+    if (!TablePlans.providerOf(spec, session.sessionState().conf()).equalsIgnoreCase("delta")) {
       return plan;
     }
     ResolvedIdentifier name = (ResolvedIdentifier) plan.productElement(TablePlans.NAME);
@@ -55,8 +55,8 @@ final class FormatChanges extends Rule<LogicalPlan> {
   }
 
   /**
-   * Returns a plan that overwrites a Delta table and then changes its mark, if necessary. Spark runs the commands of a
-   * union in order, and stops at the first that fails.
+   * Returns a plan that overwrites a Delta table and then changes its mark, if necessary. Delta Lake keeps the
+   * properties in such an overwrite. Spark runs the commands of a union in order, and stops at the first that fails.
    */
   private LogicalPlan withMarkOfWriter(LogicalPlan overwrite, TableSpec spec, Table table) {
     boolean writesParquet = Mark.in(spec.properties()) == Mark.PARQUET;

@@ -15,7 +15,7 @@ enum Mark {
   PARQUET("true"),
   /** The table would use Delta Lake since its conversion, and lack the earlier versions. See ConvertedVersions. */
   CONVERTED("converted"),
-  /** The table would be the same. It also stands for a missing property, and for any other value. */
+  /** The table would use Delta Lake from its creation. A missing property and any other value mean the same. */
   DELTA("false");
 
   static final String PROPERTY = "firesteel.defaultFormat";

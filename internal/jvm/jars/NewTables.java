@@ -51,7 +51,7 @@ final class NewTables extends Rule<LogicalPlan> {
       return plan;
     }
     TableSpec spec = (TableSpec) plan.productElement(TablePlans.SPEC);
-    String provider = spec.provider().getOrElse(session.sessionState().conf()::defaultDataSourceName);
+    String provider = TablePlans.providerOf(spec, session.sessionState().conf());
     if (!DefaultFormat.isDefault(provider) || spec.serde().isDefined()) {
       return plan;
     }

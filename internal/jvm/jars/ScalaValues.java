@@ -48,6 +48,11 @@ final class ScalaValues {
     return (T) create(value.getClass(), fields);
   }
 
+  /** Compares class names, since this jar does not see Delta Lake's classes, and Spark has moved some of its own. */
+  static boolean isA(Object object, String simpleName) {
+    return object.getClass().getSimpleName().equals(simpleName);
+  }
+
   /** Calls a method without arguments. */
   static Object call(Object object, String method) {
     try {
@@ -104,7 +109,7 @@ final class ScalaValues {
   }
 
   /** Returns the exception that Spark's own code has thrown, or else one that blames the version of Spark. */
-  private static RuntimeException unsupported(Exception e) {
+  static RuntimeException unsupported(Exception e) {
     if (e instanceof InvocationTargetException && e.getCause() instanceof RuntimeException) {
       return (RuntimeException) e.getCause();
     }

@@ -13,9 +13,8 @@ import org.apache.spark.sql.internal.VariableSubstitution;
 import scala.Option;
 
 /**
- * Keeps the Mark of a table off a copy that would be the same Delta table in stock Spark. Those copies are a CLONE
- * and a CREATE TABLE LIKE with USING delta, for which Delta Lake copies all properties. Rejects a copy that Delta Lake
- * would give another format or other rows than in stock Spark.
+ * Sets the Mark of a CLONE or a CREATE TABLE LIKE, for which Delta Lake copies all properties. Rejects a copy that
+ * would have another format, other rows or another version than in stock Spark.
  */
 final class TableCopies {
   // The positions of the fields of Spark's CreateTableLike, which Spark 4.1 and earlier lack.
@@ -30,10 +29,7 @@ final class TableCopies {
 
   private TableCopies() {}
 
-  /**
-   * Returns a plan that creates such a copy without the mark, or any other plan unchanged. It rejects a LIKE with
-   * another format, and a CLONE that reads a Delta table as Parquet.
-   */
+  /** Returns a plan that creates a copy with the right mark, or any other plan unchanged. */
   static LogicalPlan adapt(LogicalPlan plan, SparkSession session) {
     if (plan.nodeName().equals("CreateTableLike")) {
       return ofSparkLike(plan);
@@ -57,7 +53,7 @@ final class TableCopies {
       checkFormat(provider, (Option<?>) ScalaValues.call(like, "serdeInfo"), location);
     }
     Object given = like.productElement(PROPERTIES_OF_LIKE);
-    if (keepsMark(copied, provider, given)) {
+    if (followsParquet(copied, provider, given)) {
       return like;
     }
     return ScalaValues.with(like, PROPERTIES_OF_LIKE, Mark.DELTA.putIn(given));
@@ -74,15 +70,15 @@ final class TableCopies {
     if (copied == Mark.PARQUET) {
       checkFormat(like.provider(), storage.inputFormat(), storage.locationUri());
     }
-    if (keepsMark(copied, like.provider(), like.properties())) {
+    if (followsParquet(copied, like.provider(), like.properties())) {
       return create;
     }
-    CatalogTable unmarked = ScalaValues.with(table, PROPERTIES_OF_TABLE, Mark.DELTA.putIn(table.properties()));
-    return ScalaValues.with(create, TABLE_OF_CREATE, unmarked);
+    CatalogTable adapted = ScalaValues.with(table, PROPERTIES_OF_TABLE, Mark.DELTA.putIn(table.properties()));
+    return ScalaValues.with(create, TABLE_OF_CREATE, adapted);
   }
 
-  /** Reports whether the table of a LIKE keeps a mark. The other arguments are its USING and its TBLPROPERTIES. */
-  private static boolean keepsMark(Mark copied, Option<?> provider, Object properties) {
+  /** Reports whether a LIKE gives its table Parquet's rules. The last arguments are its USING and TBLPROPERTIES. */
+  private static boolean followsParquet(Mark copied, Option<?> provider, Object properties) {
     boolean copiesParquet = copied == Mark.PARQUET && provider.isEmpty();
     return copiesParquet || Mark.in(properties) == Mark.PARQUET;
   }
@@ -103,12 +99,11 @@ final class TableCopies {
   }
 
   private static LogicalPlan ofClone(LogicalPlan create, LogicalPlan clone, SparkSession session) {
-    DeltaDirectories directories = new DeltaDirectories(session);
     Object source = ScalaValues.call(clone, "sourceTable");
     Mark copied = Mark.DELTA;
-    if (source.getClass().getSimpleName().equals("CloneParquetSource")) {
-      directories.checkParquetSource((Path) ScalaValues.call(source, "dataPath"));
-    } else {
+    if (ScalaValues.isA(source, "CloneParquetSource")) {
+      new DeltaDirectories(session).checkParquetSource((Path) ScalaValues.call(source, "dataPath"));
+    } else if (ScalaValues.isA(source, "CloneDeltaSource")) {
       ConvertedVersions.checkClone(source);
       copied = Mark.inMetadataOf(source);
     }
@@ -117,13 +112,13 @@ final class TableCopies {
       return create;
     }
     // A CLONE that replaces a table continues its history.
-    Mark replaced = directories.markAt((Path) ScalaValues.call(clone, "targetPath"));
+    Mark replaced = DeltaTables.markAt((Path) ScalaValues.call(clone, "targetPath"), session);
     Mark mark = replaced == Mark.CONVERTED ? Mark.CONVERTED : Mark.DELTA;
     if (mark == copied) {
       return create;
     }
-    LogicalPlan marked = ScalaValues.with(clone, PROPERTIES_OF_CLONE, mark.putIn(given));
-    return ScalaValues.with(create, QUERY_OF_CREATE, Option.apply(marked));
+    LogicalPlan adapted = ScalaValues.with(clone, PROPERTIES_OF_CLONE, mark.putIn(given));
+    return ScalaValues.with(create, QUERY_OF_CREATE, Option.apply(adapted));
   }
 
   /** Rejects a LIKE whose table must not use Delta Lake. The arguments are its USING, STORED AS and LOCATION. */

@@ -4,6 +4,7 @@ import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.ReplaceTable;
 import org.apache.spark.sql.catalyst.plans.logical.ReplaceTableAsSelect;
 import org.apache.spark.sql.catalyst.plans.logical.TableSpec;
+import org.apache.spark.sql.internal.SQLConf;
 
 /** Reads Spark's plans that create or replace a table. The constants are the positions of fields, for ScalaValues. */
 final class TablePlans {
@@ -26,6 +27,11 @@ final class TablePlans {
   /** Reports whether a plan fills its table with the rows of a query. */
   static boolean hasQuery(LogicalPlan plan) {
     return plan.productElement(QUERY) instanceof LogicalPlan;
+  }
+
+  /** Returns the format of a table. SQL and writeTo leave the default out of the definition. */
+  static String providerOf(TableSpec spec, SQLConf conf) {
+    return spec.provider().getOrElse(conf::defaultDataSourceName);
   }
 
   /** Returns the definition of a table with a mark among its properties. */

@@ -2,7 +2,8 @@
 
 Each line that begins with OBSERVED must be the same on stock Spark and with the default format of a Delta Lake catalog.
 """
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 
@@ -281,8 +282,8 @@ def convert_with_api(name: str) -> None:
     spark._jvm.io.delta.tables.DeltaTable.convertToDelta(spark._jsparkSession, name)  # type: ignore[union-attr]
 
 
-def create_shops(table: str, using: str = "") -> None:
-    spark.sql(f"CREATE TABLE {table} {using} PARTITIONED BY (day) AS SELECT 'web' AS shop, 'a' AS day")
+def create_shops(table: str, clause: str = "") -> None:
+    spark.sql(f"CREATE TABLE {table} {clause} PARTITIONED BY (day) AS SELECT 'web' AS shop, 'a' AS day")
 
 
 def location_of(table: str) -> str:
@@ -384,6 +385,15 @@ def save_with_other_formats() -> None:
     expect_converted("changed")
 
 
+@contextmanager
+def delta_as_default() -> Iterator[None]:
+    """Selects the default format of a catalog that 0.9.0 has created."""
+    default = str(spark.conf.get("spark.sql.sources.default"))
+    spark.conf.set("spark.sql.sources.default", "delta")
+    yield
+    spark.conf.set("spark.sql.sources.default", default)
+
+
 def accept_history(table: str) -> None:
     """Follows the advice of the error."""
     spark.sql(f"ALTER TABLE {table} SET TBLPROPERTIES (firesteel.defaultFormat = false)")
@@ -397,31 +407,42 @@ def read_converted_versions() -> None:
     convert_with_sql("versions")
     spark.sql("DELETE FROM versions WHERE day = 'b'")
     location = location_of("versions")
+    selected = "SELECT * FROM versions VERSION AS OF 1"
+    saved_at = spark.sql("DESCRIBE HISTORY versions").where("version = 1").selectExpr("string(timestamp)").head(1)[0][0]
     queries: list[Callable[[], DataFrame]] = [
-        partial(spark.sql, "SELECT * FROM versions VERSION AS OF 1"),
+        partial(spark.sql, selected),
+        partial(spark.sql, f"SELECT * FROM versions TIMESTAMP AS OF '{saved_at}'"),
         partial(spark.sql, "SELECT * FROM range(2) WHERE 2 = (SELECT count(*) FROM versions VERSION AS OF 1)"),
         partial(spark.sql, "SELECT * FROM table_changes('versions', 0, 1)"),
         lambda: spark.read.option("versionAsOf", 1).table("versions"),
         lambda: spark.read.format("delta").option("versionAsOf", 1).load(location),
         lambda: spark.read.format("delta").load(location + "@v1"),
     ]
-    others: list[Callable[[], DataFrame]] = [
-        partial(spark.sql, "CREATE TABLE at_version SHALLOW CLONE versions VERSION AS OF 1"),
-        partial(spark.sql, f"CREATE TABLE at_path SHALLOW CLONE delta.`{location}@v1`"),
-        partial(spark.sql, "CREATE TABLE of_version AS SELECT * FROM versions VERSION AS OF 1"),
-        lambda: spark.readStream.option("startingVersion", 1).table("versions"),
-        lambda: spark.readStream.format("delta").option("startingTimestamp", "2020-01-01").load(location),
+    spark.sql("CREATE TABLE merged (shop STRING, day STRING)")
+    copies = {
+        "at_version": "CREATE TABLE at_version SHALLOW CLONE versions VERSION AS OF 1",
+        "at_path": f"CREATE TABLE at_path SHALLOW CLONE delta.`{location}@v1`",
+        "of_version": f"CREATE TABLE of_version USING parquet AS {selected}",
+        "merged": f"MERGE INTO merged USING ({selected}) ON false WHEN NOT MATCHED THEN INSERT *",
+    }
+    streams: list[Callable[[], DataFrame]] = [
+        lambda: spark.readStream.options(startingVersion=0, ignoreDeletes=True).table("versions"),
+        lambda: spark.readStream.load(location, "delta", startingTimestamp="2020-01-01", ignoreDeletes=True),
     ]
-    for statement in queries + others:
+    for statement in [*queries, *streams, *(partial(spark.sql, copy) for copy in copies.values())]:
         expect_error(statement, "History precedes the conversion")
     assert spark.readStream.option("startingVersion", "latest").table("versions").isStreaming
-    assert spark.table("versions").count() == 1
+    assert days("versions") == ["a"]
 
     accept_history("versions")
     assert [query().count() for query in queries] == [2] * len(queries)
-    for statement in others:
-        statement()
-    assert [spark.table(table).count() for table in ["at_version", "at_path", "of_version"]] == [2, 2, 2]
+    for table, copy in copies.items():
+        spark.sql(copy)
+        assert days(table) == ["a", "b"], table
+    for number, rows in enumerate(streams):
+        view = f"history_{number}"
+        rows().writeStream.trigger(availableNow=True).start(format="memory", queryName=view).awaitTermination()
+        assert days(view) == ["a", "b"]
 
 
 def copy_and_replace_converted_table() -> None:
@@ -431,9 +452,17 @@ def copy_and_replace_converted_table() -> None:
     for table, clause, rows in [("new_clone", "SHALLOW CLONE", 1), ("new_like", "LIKE", 0)]:
         spark.sql(f"CREATE TABLE {table} {clause} replaced")
         assert spark.sql(f"SELECT * FROM {table} VERSION AS OF 0").count() == rows
-    for clause in ["USING delta AS SELECT 'app' AS shop", "(shop STRING) USING delta", "SHALLOW CLONE new_clone"]:
-        spark.sql("CREATE OR REPLACE TABLE replaced " + clause)
-        expect_error(partial(spark.sql, "SELECT * FROM replaced VERSION AS OF 1"), "History precedes the conversion")
+
+    # Delta Lake clones only into an empty table, so a list of columns precedes each CLONE.
+    replace = "CREATE OR REPLACE TABLE replaced "
+    with delta_as_default():
+        for clause in ["USING delta AS SELECT 'app' AS shop", "(shop STRING)", "SHALLOW CLONE new_clone"]:
+            spark.sql(replace + clause)
+            assert mark_of("replaced") == "converted", clause
+    for clause in ["(shop STRING) USING delta", "SHALLOW CLONE new_clone"]:
+        spark.sql("ALTER TABLE replaced SET TBLPROPERTIES (firesteel.defaultFormat = 'converted')")
+        spark.sql(f"{replace} {clause} TBLPROPERTIES (firesteel.defaultFormat = false)")
+        assert mark_of("replaced") == "false", clause
 
 
 def restore_converted_table() -> None:
@@ -446,6 +475,7 @@ def restore_converted_table() -> None:
     accept_history("restored")
     expect_error(partial(spark.sql, restore + "0"), "Version precedes the conversion")
     spark.sql(restore + "1")
+    assert mark_of("restored") == "converted"
     expect_converted("restored")
     spark.sql("ALTER TABLE restored SET TBLPROPERTIES (firesteel.defaultFormat = true)")  # as the error advises
     spark.sql(restore + "0")
@@ -465,10 +495,8 @@ def place_columns() -> None:
 
 def overwrite_older_table() -> None:
     """A catalog of 0.9.0 has created the table, and has then switched to the default format."""
-    default = str(spark.conf.get("spark.sql.sources.default"))
-    spark.conf.set("spark.sql.sources.default", "delta")
-    orders("a", "b").write.partitionBy("day").saveAsTable("older")
-    spark.conf.set("spark.sql.sources.default", default)
+    with delta_as_default():
+        orders("a", "b").write.partitionBy("day").saveAsTable("older")
     spark.sql("INSERT INTO older VALUES ('c', 'web', 7)")
     orders("d").write.saveAsTable("older", mode="append")
     assert days("older") == ["a", "b", "c", "d"]
