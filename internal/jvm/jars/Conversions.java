@@ -58,12 +58,7 @@ final class Conversions extends V2SessionCatalog {
     if (!isPath) {
       convert(name);
     } else if (String.join(".", name.namespace()).equalsIgnoreCase("parquet")) {
-      DeltaDirectories directories = new DeltaDirectories(session);
-      Path dir = new Path(name.name());
-      if (directories.hasLog(dir)) { // Spark must not list it, since the files of old versions can have other layouts
-        return convert(DeltaTables.nameOf(dir, session));
-      }
-      directories.checkParquetSource(dir); // a partition of a Delta table also has the files of deleted rows
+      checkDirectory(new Path(name.name()));
     }
     return super.loadTable(name);
   }
@@ -76,7 +71,7 @@ final class Conversions extends V2SessionCatalog {
     int analyses = 0;
     int lookups = 0;
     for (StackTraceElement frame : new Throwable().getStackTrace()) {
-      if (isCall(frame, COMMAND, "resolveConvertTarget") || isCall(frame, COMMAND, "isCatalogTable")) {
+      if (isCall(frame, COMMAND, "resolveConvertTarget")) {
         return analyses <= 1 && lookups == 1;
       }
       if (isCall(frame, RuleExecutor.class.getName(), "execute")) {
@@ -93,17 +88,27 @@ final class Conversions extends V2SessionCatalog {
     return frame.getClassName().equals(className) && frame.getMethodName().equals(method);
   }
 
-  /** Returns a table, which is converted if it was marked. */
-  private Table convert(Identifier name) {
+  /**
+   * Rejects the directory of a marked table, whose partitions would get their types from the command in stock Spark.
+   * Also rejects a partition of any Delta table, since it has the files of deleted rows too.
+   */
+  private void checkDirectory(Path dir) {
+    DeltaDirectories directories = new DeltaDirectories(session);
+    if (!directories.isTable(dir)) {
+      directories.checkParquetSource(dir);
+    } else if (DeltaTables.markAt(dir, session) == Mark.PARQUET) {
+      throw FormatChanges.rejected(dir);
+    }
+  }
+
+  private void convert(Identifier name) {
     TableCatalog catalog = DeltaTables.catalogOf(session);
     try {
-      Table table = catalog.loadTable(name);
-      if (Mark.of(table) != Mark.PARQUET) {
-        return table;
+      if (Mark.of(catalog.loadTable(name)) == Mark.PARQUET) {
+        catalog.alterTable(name, TableChange.setProperty(Mark.PROPERTY, Mark.CONVERTED.value));
       }
-      return catalog.alterTable(name, TableChange.setProperty(Mark.PROPERTY, Mark.CONVERTED.value));
     } catch (NoSuchTableException e) {
-      return super.loadTable(name); // it throws the same exception, which Java cannot declare here
+      // The command's own lookup follows, and reports this error.
     }
   }
 }

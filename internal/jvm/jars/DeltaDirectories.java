@@ -85,8 +85,19 @@ final class DeltaDirectories {
     }
   }
 
-  /** Reports whether a directory is a Delta table. One that cannot be read is not. */
-  boolean hasLog(Path dir) {
+  /**
+   * Reports whether a directory is a Delta table. One that cannot be read is not. Nor is one whose log has no file,
+   * which a failed conversion leaves.
+   */
+  boolean isTable(Path dir) {
+    try {
+      return hasLog(dir) && dir.getFileSystem(hadoop()).listFiles(new Path(dir, LOG), false).hasNext();
+    } catch (IOException e) { // the statement reports the problem
+      return false;
+    }
+  }
+
+  private boolean hasLog(Path dir) {
     try {
       return dir.getFileSystem(hadoop()).exists(new Path(dir, LOG));
     } catch (IOException e) { // HDFS denies a path below a file, and the statement reports any other problem
@@ -124,7 +135,7 @@ final class DeltaDirectories {
   /** A Delta table ignores files that are not in its log, and an overwrite would delete its files and its history. */
   private void checkFileWrite(Path output) {
     Path dir = tableDirectory(output);
-    if (hasLog(dir)) {
+    if (isTable(dir)) {
       throw new IllegalArgumentException("Files written to a Delta table: the table in " + dir + " would lack their "
           + "rows. Write with format(\"delta\"), or first delete that directory. " + DefaultFormat.MANUAL);
     }
@@ -151,7 +162,7 @@ final class DeltaDirectories {
 
   /** Spark would return the rows of all versions. */
   private void checkRead(Path dir) {
-    if (hasLog(dir)) {
+    if (isTable(dir)) {
       throw new IllegalArgumentException("Delta table read as Parquet: " + dir + " also has the files of deleted and "
           + "overwritten rows. Read it with spark.read.format(\"delta\").load(PATH), or write it with "
           + "format(\"parquet\"). " + DefaultFormat.MANUAL);

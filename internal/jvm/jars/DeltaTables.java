@@ -17,23 +17,16 @@ final class DeltaTables {
     return (TableCatalog) ScalaValues.call(session.sessionState().catalogManager(), "v2SessionCatalog");
   }
 
-  /** Returns the name of the Delta table in a directory. */
-  static Identifier nameOf(Path dir, SparkSession session) {
-    try {
-      Path absolute = dir.getFileSystem(session.sessionState().newHadoopConf()).makeQualified(dir);
-      return Identifier.of(new String[] {"delta"}, absolute.toString());
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
   /** Returns the mark of the table in a directory, or DELTA if there is none. */
   static Mark markAt(Path dir, SparkSession session) {
-    if (!new DeltaDirectories(session).hasLog(dir)) {
+    if (!new DeltaDirectories(session).isTable(dir)) {
       return Mark.DELTA;
     }
     try {
-      return Mark.of(catalogOf(session).loadTable(nameOf(dir, session)));
+      Path absolute = dir.getFileSystem(session.sessionState().newHadoopConf()).makeQualified(dir);
+      return Mark.of(catalogOf(session).loadTable(Identifier.of(new String[] {"delta"}, absolute.toString())));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     } catch (NoSuchTableException e) { // the session lacks Delta Lake's catalog
       return Mark.DELTA;
     }

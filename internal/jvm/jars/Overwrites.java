@@ -3,7 +3,6 @@ package firesteel;
 import static firesteel.ScalaValues.toOptions;
 
 import java.util.Arrays;
-import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.spark.sql.SaveMode;
@@ -19,7 +18,6 @@ import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.execution.datasources.CreateTable;
 import org.apache.spark.sql.execution.datasources.v2.DataSourceV2Relation;
 import org.apache.spark.sql.internal.SQLConf;
-import org.apache.spark.sql.types.StructType;
 
 /** Makes an overwrite with DefaultFormat replace what it replaces in stock Spark. */
 final class Overwrites {
@@ -89,28 +87,6 @@ final class Overwrites {
   static boolean selectsRows(LogicalPlan plan) {
     Map<String, String> given = toOptions(plan.productElement(TablePlans.WRITE_OPTIONS));
     return Stream.of("replaceWhere", "replaceOn", "replaceUsing").anyMatch(given::containsKey);
-  }
-
-  /**
-   * Rejects a saveAsTable that specifies Delta Lake for a marked table, if Delta Lake would keep columns or partitions.
-   * Stock Spark would drop the Parquet table with all of them, but the user may rely on either result.
-   */
-  static void checkChangeToDelta(LogicalPlan plan, Table table, SQLConf conf) {
-    Map<String, String> given = toOptions(plan.productElement(TablePlans.WRITE_OPTIONS));
-    List<String> partitions = PartitionColumns.namesOf(Arrays.asList(table.partitioning()));
-    String mode = given.getOrDefault(PARTITION_MODE, conf.getConfString("spark.sql.sources." + PARTITION_MODE));
-    boolean keepsPartitions = mode.equalsIgnoreCase("dynamic") && !partitions.isEmpty();
-    StructType columns = ((LogicalPlan) plan.productElement(TablePlans.QUERY)).schema();
-    List<Object> partitioning = ScalaValues.toList(ScalaValues.call(plan, "partitioning"));
-    boolean hasSameLayout = CurrentTables.describe(columns).equals(CurrentTables.describe(table.schema()))
-        && PartitionColumns.namesOf(partitioning).equals(partitions);
-    boolean keepsOtherLayout = !hasSameLayout && !Boolean.parseBoolean(given.get(OVERWRITE_SCHEMA));
-    if (keepsPartitions || keepsOtherLayout) {
-      throw new IllegalArgumentException("Overwrite changes the format: " + table.name() + " was saved without a "
-          + "format, so stock Spark would replace all its columns and partitions, and Delta Lake would keep them. To "
-          + "keep them, first run CONVERT TO DELTA. To replace them, set the options " + OVERWRITE_SCHEMA + "=true and "
-          + PARTITION_MODE + "=static. " + DefaultFormat.MANUAL);
-    }
   }
 
   /** Returns the plan with which stock Spark's saveAsTable creates a Parquet table and overwrites its path. */

@@ -108,7 +108,7 @@ final class PartitionColumns {
   }
 
   /** Returns the names of the partition columns in a list of Transforms. */
-  static List<String> namesOf(List<?> partitioning) {
+  private static List<String> namesOf(List<?> partitioning) {
     List<String> names = new ArrayList<>();
     for (Object element : partitioning) {
       Transform transform = (Transform) element;

@@ -45,13 +45,13 @@ spark.sql("CONVERT TO DELTA with_sql")
 fails(lambda: spark.sql("RESTORE TABLE with_sql TO VERSION AS OF 0"), "History precedes the conversion")
 spark.sql("ALTER TABLE with_sql SET TBLPROPERTIES (firesteel.defaultFormat = false)")
 fails(lambda: spark.sql("RESTORE TABLE with_sql TO VERSION AS OF 0"), "Version precedes the conversion")
-spark.sql("CREATE TABLE by_path (shop STRING, day STRING) PARTITIONED BY (day)")
-location = spark.sql("DESCRIBE DETAIL by_path").collect()[0].location
-spark.sql("CONVERT TO DELTA parquet.` + "`{}`" + ` PARTITIONED BY (day STRING)".format(location))
-spark.sql("INSERT INTO by_path VALUES ('web', 'a')")
+location = spark.sql("DESCRIBE DETAIL original").collect()[0].location
+fails(lambda: spark.sql(f"CONVERT TO DELTA parquet.` + "`{location}`" + `"), "changes the format")
 shops = spark.table("original")
-fails(lambda: shops.select("shop").write.saveAsTable("overwritten", "delta", "overwrite"), "changes the format")
+fails(lambda: shops.write.save(location, "delta", "overwrite"), "changes the format")
+fails(lambda: shops.write.saveAsTable("overwritten", "delta", "overwrite"), "changes the format")
 for table in ["overwritten", "reverted"]:
+    spark.sql(f"CONVERT TO DELTA {table}")
     shops.write.saveAsTable(table, "delta", "overwrite", partitionBy="day")
 shops.write.saveAsTable("reverted", mode="overwrite", partitionBy="day")
 spark.sql("INSERT INTO points SELECT named_struct('y', 3, 'x', 4) AS p")
@@ -65,9 +65,9 @@ fails(lambda: own_mode.insertInto("original", overwrite=True), "Option not suppo
 assert rows("SELECT p.x, p.y FROM points") == [(1, 2), (3, 4)]  # stock Spark assigns the fields by position
 for table in ["original", "with_sql", "cloned"]:
     assert rows(f"SELECT shop, day FROM {table} VERSION AS OF 0") == [("web", "a")], table
-for table in ["with_api", "by_path", "overwritten"]:
+for table in ["with_api", "overwritten"]:
     fails(lambda: spark.read.option("versionAsOf", 1).table(table).collect(), "History precedes the conversion")
-for table in ["cloned", "like_delta", "with_sql", "with_api", "by_path", "overwritten"]:
+for table in ["cloned", "like_delta", "with_sql", "with_api", "overwritten"]:
     assert add_column_and_overwrite(table) == as_delta, table
 for table in ["original", "like_default", "reverted"]:
     assert add_column_and_overwrite(table) == as_parquet, table`)

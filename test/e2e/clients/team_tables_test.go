@@ -99,7 +99,7 @@ func (c *team) followGuide() {
 	c.ana.Run(blockOf(c.T, teamPage, "Write and change tables", "python"))
 	c.bob.Run(`
 assert rows("SELECT * FROM sales") == [("2026-01-02", 900)]
-fails(lambda: spark.range(1).write.saveAsTable("sales", "delta", "overwrite"), "overwriteSchema")
+fails(lambda: spark.range(1).write.saveAsTable("sales", "delta", "overwrite"), "Statement changes the format")
 fails(lambda: spark.table("sales").selectExpr("*", "1 AS new").write.saveAsTable("sales", mode="append"), "mergeSchema")
 ` + blockOf(c.T, teamPage, "Change the schema", "python"))
 	c.ana.Run(`

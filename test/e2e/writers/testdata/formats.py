@@ -205,7 +205,7 @@ def use_delta() -> None:
     keeping = orders("g").write.option("overwriteSchema", False)
     expect_error(lambda: keeping.saveAsTable("written", mode="overwrite"), "overwriteSchema")
 
-    location = spark.sql("DESCRIBE DETAIL written").collect()[0].location
+    location = location_of("written")
     own_mode = orders("h").write.option("partitionOverwriteMode", "dynamic")
     expect_error(lambda: own_mode.saveAsTable("written", mode="overwrite"), "Table format required")
     for clause in [f"LOCATION '{location}'", "(day STRING) OPTIONS (partitionOverwriteMode 'dynamic')"]:
@@ -320,31 +320,42 @@ def convert_tables() -> None:
 
 
 def convert_paths() -> None:
-    """Only the directory of a whole table stands for that table."""
+    """Only its name converts a table that was created without a format."""
     create_shops("by_path")
     location = location_of("by_path")
     expect_error(partial(convert_with_sql, f"parquet.`{location}/day=a`"), "Delta table read as Parquet")
-    assert mark_of("by_path") == "true"
     for convert in [convert_with_sql, convert_with_api]:
         convert(f"delta.`{location}`")  # it does nothing in stock Spark
+    by_path = partial(convert_with_sql, f"parquet.`{location}` PARTITIONED BY (day STRING)")
+    expect_error(by_path, "Statement changes the format")
     assert mark_of("by_path") == "true"
-    convert_with_sql(f"parquet.`{location}` PARTITIONED BY (day STRING)")
+    convert_with_sql("by_path")
+    by_path()
     expect_converted("by_path")
 
     # Spark cannot read these directories as Parquet. One is empty, and the other has the files of two layouts.
     spark.sql("CREATE TABLE empty (shop STRING, day STRING) PARTITIONED BY (day)")
-    convert_with_sql(f"parquet.`{location_of('empty')}` PARTITIONED BY (day STRING)")
-    spark.sql("INSERT INTO empty VALUES ('web', 'a')")
-    expect_converted("empty")
     orders("b").write.partitionBy("shop", "amount").saveAsTable("repartitioned")
-    spark.sql("SELECT 'web' AS shop, 'a' AS day").write.saveAsTable("repartitioned", None, "overwrite", "day")
-    convert_with_api(f"parquet.`{location_of('repartitioned')}`")
-    expect_converted("repartitioned")
+    orders("b").write.saveAsTable("repartitioned", mode="overwrite")
+    for table in ["empty", "repartitioned"]:
+        for convert in [convert_with_sql, convert_with_api]:
+            expect_error(partial(convert, f"parquet.`{location_of(table)}`"), "Statement changes the format")
+        assert mark_of(table) == "true"
 
     spark.range(1).write.parquet(str(here / "converted"))
     for convert in [convert_with_sql, convert_with_api]:
         convert(f"parquet.`{here}/converted`")
     assert spark.read.load(str(here / "converted"), format="delta").count() == 1
+
+
+def fail_to_convert_path() -> None:
+    """The conversion leaves an empty log, and the directory must stay usable as Parquet."""
+    path = here / "not_converted"
+    orders("a").write.partitionBy("day").parquet(str(path))
+    expect_error(partial(convert_with_sql, f"parquet.`{path}`"), "partition column")
+    assert (path / "_delta_log").is_dir()
+    orders("b").write.partitionBy("day").parquet(str(path), mode="append")
+    assert sorted(row.day for row in spark.read.parquet(str(path)).collect()) == ["a", "b"]
 
 
 def convert_views() -> None:
@@ -363,26 +374,37 @@ def save_with_other_formats() -> None:
     create_shops("changed")
     shops = spark.sql("SELECT 'web' AS shop, 'a' AS day")
     bad = shops.selectExpr("string(raise_error('bad value')) AS shop", "day")
-    ambiguous = [
+    writers = [
+        shops.write.partitionBy("day"),
         shops.select("day").write.partitionBy("day"),
         shops.write,
         shops.write.partitionBy("day").option("partitionOverwriteMode", "dynamic"),
+        shops.write.option("overwriteSchema", True),
+        shops.write.option("replaceWhere", "day = 'a'"),
+        bad.write,
     ]
-    for writer in ambiguous:
-        expect_error(partial(writer.saveAsTable, "changed", "delta", "overwrite"), "Overwrite changes the format")
-    expect_error(partial(bad.write.saveAsTable, "changed", "delta", "overwrite", "day"), "bad value")
-    assert mark_of("changed") == "true"
+    for writer in writers:
+        expect_error(partial(writer.saveAsTable, "changed", "delta", "overwrite"), "Statement changes the format")
+    expect_error(partial(shops.write.save, location_of("changed"), "delta", "overwrite"), "changes the format")
+    assert spark.sql("DESCRIBE HISTORY changed").count() == 1
+    convert_with_sql("changed")  # as the error advises
+    expect_error(partial(spark.range(1).write.saveAsTable, "changed", "delta", "overwrite"), "overwriteSchema")
     shops.write.saveAsTable("changed", "delta", "overwrite", "day")
     expect_converted("changed")
 
-    expect_error(partial(bad.write.saveAsTable, "changed", mode="overwrite"), "bad value")
     spark.table("changed").write.saveAsTable("changed", mode="overwrite", replaceWhere="day = 'a'")
     assert mark_of("changed") == "converted"
     shops.write.saveAsTable("changed", mode="overwrite", partitionBy="day")
     spark.sql("ALTER TABLE changed ADD COLUMN note STRING")
     assert [tuple(row) for row in spark.table("changed").collect()] == [("web", None, "a")]
+    convert_with_sql("changed")
     shops.write.saveAsTable("changed", "delta", "overwrite", "day", overwriteSchema=True)
     expect_converted("changed")
+
+    # Stock Spark would have dropped the Delta table before this failure.
+    expect_error(partial(bad.write.saveAsTable, "changed", mode="overwrite"), "bad value")
+    assert mark_of("changed") == "true"
+    assert days("changed") == ["a"]
 
 
 @contextmanager
@@ -429,8 +451,10 @@ def read_converted_versions() -> None:
         lambda: spark.readStream.options(startingVersion=0, ignoreDeletes=True).table("versions"),
         lambda: spark.readStream.load(location, "delta", startingTimestamp="2020-01-01", ignoreDeletes=True),
     ]
-    for statement in [*queries, *streams, *(partial(spark.sql, copy) for copy in copies.values())]:
-        expect_error(statement, "History precedes the conversion")
+    for read in queries + streams:
+        expect_error(read, "History precedes the conversion")
+    for copy in copies.values():
+        expect_error(partial(spark.sql, copy), "History precedes the conversion")
     assert spark.readStream.option("startingVersion", "latest").table("versions").isStreaming
     assert days("versions") == ["a"]
 
@@ -447,22 +471,22 @@ def read_converted_versions() -> None:
 
 def copy_and_replace_converted_table() -> None:
     """A copy has a history of its own, and a replaced table continues its history."""
-    create_shops("replaced")
-    convert_with_sql("replaced")
+    create_shops("continued")
+    convert_with_sql("continued")
     for table, clause, rows in [("new_clone", "SHALLOW CLONE", 1), ("new_like", "LIKE", 0)]:
-        spark.sql(f"CREATE TABLE {table} {clause} replaced")
+        spark.sql(f"CREATE TABLE {table} {clause} continued")
         assert spark.sql(f"SELECT * FROM {table} VERSION AS OF 0").count() == rows
 
     # Delta Lake clones only into an empty table, so a list of columns precedes each CLONE.
-    replace = "CREATE OR REPLACE TABLE replaced "
+    replace = "CREATE OR REPLACE TABLE continued "
     with delta_as_default():
         for clause in ["USING delta AS SELECT 'app' AS shop", "(shop STRING)", "SHALLOW CLONE new_clone"]:
             spark.sql(replace + clause)
-            assert mark_of("replaced") == "converted", clause
+            assert mark_of("continued") == "converted", clause
     for clause in ["(shop STRING) USING delta", "SHALLOW CLONE new_clone"]:
-        spark.sql("ALTER TABLE replaced SET TBLPROPERTIES (firesteel.defaultFormat = 'converted')")
+        spark.sql("ALTER TABLE continued SET TBLPROPERTIES (firesteel.defaultFormat = 'converted')")
         spark.sql(f"{replace} {clause} TBLPROPERTIES (firesteel.defaultFormat = false)")
-        assert mark_of("replaced") == "false", clause
+        assert mark_of("continued") == "false", clause
 
 
 def restore_converted_table() -> None:
@@ -501,11 +525,12 @@ def overwrite_older_table() -> None:
     orders("d").write.saveAsTable("older", mode="append")
     assert days("older") == ["a", "b", "c", "d"]
 
-    orders("e").write.partitionBy("day").saveAsTable("older", mode="overwrite")
+    spark.table("older").where("day = 'd'").write.partitionBy("day").saveAsTable("older", mode="overwrite")
+    latest = spark.sql("DESCRIBE HISTORY older LIMIT 1").collect()[0].version
+    assert spark.sql(f"SELECT * FROM older VERSION AS OF {latest - 1}").count() == 4
     spark.sql("INSERT INTO older VALUES ('web', 7, 'f')")
     assert mark_of("older") == "true"
-    assert days("older") == ["e", "f"]
-    assert spark.sql("SELECT * FROM older VERSION AS OF 2").count() == 4
+    assert days("older") == ["d", "f"]
     spark.sql("RESTORE TABLE older TO VERSION AS OF 1")
     assert days("older") == ["a", "b", "c"]
     assert spark.table("older").columns == ["day", "shop", "amount"]
@@ -541,6 +566,7 @@ if has_delta:
     copy_tables()
     convert_tables()
     convert_paths()
+    fail_to_convert_path()
     convert_views()
     save_with_other_formats()
     read_converted_versions()
