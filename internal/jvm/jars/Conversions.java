@@ -93,9 +93,10 @@ final class Conversions extends V2SessionCatalog {
    * Also rejects a partition of any Delta table, since it has the files of deleted rows too.
    */
   private void checkDirectory(Path dir) {
-    DeltaDirectories directories = new DeltaDirectories(session);
-    if (!directories.isTable(dir)) {
-      directories.checkParquetSource(dir);
+    DirectoryFormats formats = new DirectoryFormats(session);
+    if (!formats.isTable(dir)) {
+      new DeltaDirectories(session).checkParquetSource(dir);
+      formats.labelBeforeConversion(dir);
     } else if (DeltaTables.markAt(dir, session) == Mark.PARQUET) {
       throw FormatChanges.rejected(dir);
     }
@@ -104,8 +105,12 @@ final class Conversions extends V2SessionCatalog {
   private void convert(Identifier name) {
     TableCatalog catalog = DeltaTables.catalogOf(session);
     try {
-      if (Mark.of(catalog.loadTable(name)) == Mark.PARQUET) {
+      Table table = catalog.loadTable(name);
+      String location = table.properties().get(TableCatalog.PROP_LOCATION);
+      if (Mark.of(table) == Mark.PARQUET) {
         catalog.alterTable(name, TableChange.setProperty(Mark.PROPERTY, Mark.CONVERTED.value));
+      } else if (location != null) { // a view has none
+        new DirectoryFormats(session).labelBeforeConversion(new Path(location));
       }
     } catch (NoSuchTableException e) {
       // The command's own lookup follows, and reports this error.

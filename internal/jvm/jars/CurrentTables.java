@@ -40,7 +40,7 @@ import scala.runtime.BoxedUnit;
  *
  * <p>Delta Lake looks up its current snapshot itself, and so does Iceberg with the settings of a team catalog. This
  * extension also installs what else such a catalog needs: NewTables, DefaultTables, Conversions, FormatChanges,
- * ConvertedVersions, StreamsToTables and DeltaDirectories.
+ * OverwriteMarks, ConvertedVersions, StreamsToTables and DeltaDirectories.
  */
 public final class CurrentTables extends AbstractFunction1<SparkSessionExtensions, BoxedUnit> {
   /** The index of a table that a streaming query writes. Its package depends on the version of Spark. */
@@ -60,6 +60,7 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
     extensions.injectResolutionRule(DefaultTables::new);
     extensions.injectResolutionRule(ConvertedVersions::new);
     extensions.injectPostHocResolutionRule(FormatChanges::new);
+    extensions.injectPlanNormalizationRule(session -> new OverwriteMarks());
     extensions.injectPreCBORule(RefreshFiles::new);
     extensions.injectCheckRule(session -> plan -> {
       if (plan instanceof WriteToStream) { // Spark does not optimize it

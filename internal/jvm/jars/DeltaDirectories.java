@@ -1,13 +1,10 @@
 package firesteel;
 
-import java.io.IOException;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.hadoop.conf.Configuration;
-import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.Path;
 import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.SparkSession;
@@ -20,7 +17,6 @@ import org.apache.spark.sql.execution.datasources.InsertIntoHadoopFsRelationComm
 import org.apache.spark.sql.execution.datasources.LogicalRelation;
 import org.apache.spark.sql.execution.datasources.SaveIntoDataSourceCommand;
 import org.apache.spark.sql.execution.datasources.parquet.ParquetFileFormat;
-import scala.Option;
 import scala.runtime.BoxedUnit;
 
 /**
@@ -29,15 +25,22 @@ import scala.runtime.BoxedUnit;
  * An instance serves one statement.
  */
 final class DeltaDirectories {
-  private static final String LOG = "_delta_log";
   /** Bounds the requests for one read, whose wildcard can match thousands of directories. */
   private static final int MAX_DIRECTORIES = 16;
 
   private final SparkSession session;
-  private Configuration hadoop; // most statements need none, and it is a copy
+  private final DirectoryFormats formats;
 
   DeltaDirectories(SparkSession session) {
     this.session = session;
+    this.formats = new DirectoryFormats(session);
+  }
+
+  /** Returns the directory of a save, if that writes a Delta table. */
+  static Optional<Path> deltaPathOf(SaveIntoDataSourceCommand save) {
+    String path = ScalaValues.toOptions(save.options()).get("path");
+    boolean writesDelta = path != null && isOfDelta(save.dataSource(), "DeltaDataSource");
+    return writesDelta ? Optional.of(new Path(path)) : Optional.empty();
   }
 
   /** Checks the statement's plan. */
@@ -65,11 +68,7 @@ final class DeltaDirectories {
 
   private void checkNode(LogicalPlan plan) {
     if (plan instanceof SaveIntoDataSourceCommand) {
-      SaveIntoDataSourceCommand save = (SaveIntoDataSourceCommand) plan;
-      Option<String> path = save.options().get("path");
-      if (path.isDefined() && isOfDelta(save.dataSource(), "DeltaDataSource")) {
-        checkDeltaWrite(new Path(path.get()));
-      }
+      deltaPathOf((SaveIntoDataSourceCommand) plan).ifPresent(this::checkDeltaWrite);
     } else if (plan instanceof WriteToStream) {
       checkSink(((WriteToStream) plan).sink());
     } else if (ScalaValues.isA(plan, "StreamingRelation")) {
@@ -83,33 +82,6 @@ final class DeltaDirectories {
       Stream<Path> dirs = parquetPaths(plan).stream().map(DeltaDirectories::tableDirectory).distinct();
       dirs.limit(MAX_DIRECTORIES).forEach(this::checkRead);
     }
-  }
-
-  /**
-   * Reports whether a directory is a Delta table. One that cannot be read is not. Nor is one whose log has no file,
-   * which a failed conversion leaves.
-   */
-  boolean isTable(Path dir) {
-    try {
-      return hasLog(dir) && dir.getFileSystem(hadoop()).listFiles(new Path(dir, LOG), false).hasNext();
-    } catch (IOException e) { // the statement reports the problem
-      return false;
-    }
-  }
-
-  private boolean hasLog(Path dir) {
-    try {
-      return dir.getFileSystem(hadoop()).exists(new Path(dir, LOG));
-    } catch (IOException e) { // HDFS denies a path below a file, and the statement reports any other problem
-      return false;
-    }
-  }
-
-  private Configuration hadoop() {
-    if (hadoop == null) {
-      hadoop = session.sessionState().newHadoopConf();
-    }
-    return hadoop;
   }
 
   private static boolean isOfDelta(Object object, String simpleName) {
@@ -135,34 +107,25 @@ final class DeltaDirectories {
   /** A Delta table ignores files that are not in its log, and an overwrite would delete its files and its history. */
   private void checkFileWrite(Path output) {
     Path dir = tableDirectory(output);
-    if (isTable(dir)) {
+    if (formats.isTable(dir)) {
       throw new IllegalArgumentException("Files written to a Delta table: the table in " + dir + " would lack their "
           + "rows. Write with format(\"delta\"), or first delete that directory. " + DefaultFormat.MANUAL);
     }
+    formats.labelBeforeWrite(dir);
   }
 
   /** Delta Lake would begin a table without the existing rows, and VACUUM would delete their files. */
   private void checkDeltaWrite(Path dir) {
-    // A concurrent first write creates the log before its files, so the log is checked again.
-    if (!hasLog(dir) && hasParquetFiles(dir) && !hasLog(dir)) {
+    if (formats.hasParquetRows(dir)) {
       throw new IllegalArgumentException("Parquet directory written as Delta: a Delta table in " + dir + " would lack "
           + "its existing rows. Write with format(\"parquet\"), or first run CONVERT TO DELTA. "
           + DefaultFormat.MANUAL);
     }
   }
 
-  private boolean hasParquetFiles(Path dir) {
-    try {
-      FileStatus[] entries = dir.getFileSystem(hadoop()).listStatus(dir);
-      return Arrays.stream(entries).anyMatch(entry -> entry.getPath().getName().matches(".*\\.parquet|.+=.*"));
-    } catch (IOException e) { // it is new, or the write reports the problem
-      return false;
-    }
-  }
-
   /** Spark would return the rows of all versions. */
   private void checkRead(Path dir) {
-    if (isTable(dir)) {
+    if (formats.isTable(dir)) {
       throw new IllegalArgumentException("Delta table read as Parquet: " + dir + " also has the files of deleted and "
           + "overwritten rows. Read it with spark.read.format(\"delta\").load(PATH), or write it with "
           + "format(\"parquet\"). " + DefaultFormat.MANUAL);

@@ -19,11 +19,12 @@ final class DeltaTables {
 
   /** Returns the mark of the table in a directory, or DELTA if there is none. */
   static Mark markAt(Path dir, SparkSession session) {
-    if (!new DeltaDirectories(session).isTable(dir)) {
+    DirectoryFormats formats = new DirectoryFormats(session);
+    if (!formats.isTable(dir)) {
       return Mark.DELTA;
     }
     try {
-      Path absolute = dir.getFileSystem(session.sessionState().newHadoopConf()).makeQualified(dir);
+      Path absolute = formats.fileSystemOf(dir).makeQualified(dir);
       return Mark.of(catalogOf(session).loadTable(Identifier.of(new String[] {"delta"}, absolute.toString())));
     } catch (IOException e) {
       throw new UncheckedIOException(e);

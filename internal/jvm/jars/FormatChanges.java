@@ -1,24 +1,21 @@
 package firesteel;
 
-import java.util.Arrays;
+import java.util.Optional;
 import org.apache.hadoop.fs.Path;
 import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.analysis.NoSuchTableException;
 import org.apache.spark.sql.catalyst.analysis.ResolvedIdentifier;
-import org.apache.spark.sql.catalyst.analysis.ResolvedTable;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
-import org.apache.spark.sql.catalyst.plans.logical.SetTableProperties;
 import org.apache.spark.sql.catalyst.plans.logical.TableSpec;
-import org.apache.spark.sql.catalyst.plans.logical.Union;
 import org.apache.spark.sql.catalyst.rules.Rule;
 import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.connector.catalog.TableCatalog;
 import org.apache.spark.sql.execution.datasources.SaveIntoDataSourceCommand;
 
 /**
- * Keeps the Mark of an overwritten table in line with what that table would be in stock Spark. There, an overwrite
- * changes a table to the writer's format.
+ * Checks a statement that replaces a table with a Delta table, since the result in stock Spark depends on the Mark of
+ * the old table. OverwriteMarks handles the opposite change.
  *
  * <p>The rule runs once for each statement, after Spark has resolved it.
  */
@@ -38,7 +35,8 @@ final class FormatChanges extends Rule<LogicalPlan> {
       return plan;
     }
     TableSpec spec = (TableSpec) plan.productElement(TablePlans.SPEC);
-    if (!TablePlans.providerOf(spec, session.sessionState().conf()).equalsIgnoreCase("delta")) {
+    boolean writesDelta = TablePlans.providerOf(spec, session.sessionState().conf()).equalsIgnoreCase("delta");
+    if (!writesDelta || Mark.isSpecifiedIn(spec.properties())) {
       return plan;
     }
     ResolvedIdentifier name = (ResolvedIdentifier) plan.productElement(TablePlans.NAME);
@@ -49,7 +47,14 @@ final class FormatChanges extends Rule<LogicalPlan> {
       return plan;
     }
     boolean keepsProperties = TablePlans.hasQuery(plan) && Overwrites.isFromSaveAsTable(plan);
-    return keepsProperties ? withMarkOfWriter(plan, spec, table) : withMarkOfHistory(plan, spec, table);
+    if (keepsProperties && Mark.of(table) == Mark.PARQUET) {
+      throw rejected(table.name());
+    }
+    Mark mark = Mark.of(table).afterReplace();
+    if (keepsProperties || mark == Mark.DELTA) {
+      return plan;
+    }
+    return ScalaValues.with(plan, TablePlans.SPEC, TablePlans.withMark(spec, mark));
   }
 
   /** Returns the error for a statement that would replace a marked table with a new Delta table in stock Spark. */
@@ -60,40 +65,10 @@ final class FormatChanges extends Rule<LogicalPlan> {
   }
 
   private void checkSave(SaveIntoDataSourceCommand save) {
-    String path = ScalaValues.toOptions(save.options()).get("path");
-    boolean writesDelta = path != null && ScalaValues.isA(save.dataSource(), "DeltaDataSource");
-    boolean overwrites = save.mode() == SaveMode.Overwrite;
-    if (writesDelta && overwrites && DeltaTables.markAt(new Path(path), session) == Mark.PARQUET) {
-      throw rejected(path);
+    Optional<Path> dir = DeltaDirectories.deltaPathOf(save);
+    boolean overwritesDelta = dir.isPresent() && save.mode() == SaveMode.Overwrite;
+    if (overwritesDelta && DeltaTables.markAt(dir.get(), session) == Mark.PARQUET) {
+      throw rejected(dir.get());
     }
-  }
-
-  /** Returns a REPLACE that keeps the mark of a converted table. It replaces the properties, but not the history. */
-  private static LogicalPlan withMarkOfHistory(LogicalPlan replace, TableSpec spec, Table table) {
-    if (Mark.of(table) != Mark.CONVERTED || Mark.isSpecifiedIn(spec.properties())) {
-      return replace;
-    }
-    return ScalaValues.with(replace, TablePlans.SPEC, TablePlans.withMark(spec, Mark.CONVERTED));
-  }
-
-  /**
-   * Returns a plan that marks a table if necessary, and then overwrites it. Delta Lake keeps the properties in such an
-   * overwrite, and Spark runs the commands of a union in order. The overwrite comes last, so that restoring the version
-   * before the latest undoes it.
-   */
-  private static LogicalPlan withMarkOfWriter(LogicalPlan overwrite, TableSpec spec, Table table) {
-    boolean writesParquet = Mark.in(spec.properties()) == Mark.PARQUET;
-    boolean replacesParquet = Mark.of(table) == Mark.PARQUET;
-    if (replacesParquet && !writesParquet) {
-      throw rejected(table.name());
-    }
-    if (writesParquet == replacesParquet || Overwrites.selectsRows(overwrite)) {
-      return overwrite;
-    }
-    ResolvedIdentifier name = (ResolvedIdentifier) overwrite.productElement(TablePlans.NAME);
-    ResolvedTable target = ResolvedTable.create((TableCatalog) name.catalog(), name.identifier(), table);
-    LogicalPlan mark = ScalaValues.create(SetTableProperties.class, Arrays.asList(target, spec.properties()));
-    Object commands = ScalaValues.toSeq(Arrays.asList(mark, overwrite));
-    return ScalaValues.create(Union.class, Arrays.asList(commands, false, false));
   }
 }

@@ -40,7 +40,7 @@ enum Mark {
     return parse(valueIn(properties).getOrElse(() -> null));
   }
 
-  /** Returns the mark in the metadata of one of Delta Lake's snapshots, or of the source of a CLONE. */
+  /** Returns the mark in the metadata of Delta Lake's snapshot, transaction, or source of a CLONE. */
   static Mark inMetadataOf(Object owner) {
     return in(ScalaValues.call(ScalaValues.call(owner, "metadata"), "configuration"));
   }
@@ -48,6 +48,11 @@ enum Mark {
   /** Reports whether a Scala map of properties has any value for the mark. */
   static boolean isSpecifiedIn(Object properties) {
     return valueIn(properties).isDefined();
+  }
+
+  /** Returns the mark after a REPLACE with Delta Lake, which replaces the properties, but continues the history. */
+  Mark afterReplace() {
+    return this == CONVERTED ? CONVERTED : DELTA;
   }
 
   /** Returns a copy of a Scala map of properties that has this mark. */

@@ -99,7 +99,7 @@ final class NewTables extends Rule<LogicalPlan> {
       Path managed = new Path(session.sessionState().catalog().defaultTablePath(identifierOf(name)));
       location = new Path(managed.getParent(), location);
     }
-    if (new DeltaDirectories(session).isTable(location)) {
+    if (new DirectoryFormats(session).isTable(location)) {
       throw DefaultFormat.notSufficient(location + " has a Delta table. Specify delta");
     }
   }

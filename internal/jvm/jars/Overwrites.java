@@ -71,7 +71,8 @@ final class Overwrites {
       options = ScalaValues.updated(options, OVERWRITE_SCHEMA, "true");
     }
     options = ScalaValues.updated(options, FROM_SAVE_AS_TABLE, "true");
-    return ScalaValues.with(plan, TablePlans.WRITE_OPTIONS, options);
+    LogicalPlan overwrite = ScalaValues.with(plan, TablePlans.WRITE_OPTIONS, options);
+    return isComplete ? OverwriteMarks.addTo(overwrite) : overwrite;
   }
 
   /** Tells saveAsTable from SQL and writeTo, which replace a table's properties too. Delta Lake uses the same signs. */
@@ -84,7 +85,7 @@ final class Overwrites {
   }
 
   /** Reports whether the options of an overwrite limit it to some rows. */
-  static boolean selectsRows(LogicalPlan plan) {
+  private static boolean selectsRows(LogicalPlan plan) {
     Map<String, String> given = toOptions(plan.productElement(TablePlans.WRITE_OPTIONS));
     return Stream.of("replaceWhere", "replaceOn", "replaceUsing").anyMatch(given::containsKey);
   }

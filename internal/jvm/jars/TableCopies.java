@@ -111,9 +111,7 @@ final class TableCopies {
     if (Mark.isSpecifiedIn(given)) {
       return create;
     }
-    // A CLONE that replaces a table continues its history.
-    Mark replaced = DeltaTables.markAt((Path) ScalaValues.call(clone, "targetPath"), session);
-    Mark mark = replaced == Mark.CONVERTED ? Mark.CONVERTED : Mark.DELTA;
+    Mark mark = DeltaTables.markAt((Path) ScalaValues.call(clone, "targetPath"), session).afterReplace();
     if (mark == copied) {
       return create;
     }

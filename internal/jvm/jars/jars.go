@@ -80,9 +80,9 @@ var (
 		Library: "delta-storage-3.2.0.jar",
 		Helpers: "AbandonedStaging CheckedListings ClassFiles ColumnTypes Conversions ConvertedVersions " +
 			"CurrentDefinitions CurrentTables DefaultFormat DefaultTables DeltaDirectories DeltaOnFiles DeltaOnS3 " +
-			"DeltaTables DeniedPaths FormatChanges LocalMaster Mark NewTables Overwrites PartitionColumns SafeWrites " +
-			"ScalaValues SharedPathsProbe StageOutput StreamCheckpoints StreamRecord StreamsToTables TableCopies " +
-			"TableLocations TablePlans"}
+			"DeltaTables DeniedPaths DirectoryFormats FormatChanges LocalMaster Mark NewTables OverwriteMarks " +
+			"Overwrites PartitionColumns SafeWrites ScalaValues SharedPathsProbe StageOutput StreamCheckpoints " +
+			"StreamRecord StreamsToTables TableCopies TableLocations TablePlans"}
 
 	// All lists the jars for the generator and the test.
 	All = []Jar{Canary, Catalog, Connect, HadoopFetch, History, Loan, Loss, Packages, Resolver, Storage,

@@ -53,7 +53,11 @@ fails(lambda: shops.write.saveAsTable("overwritten", "delta", "overwrite"), "cha
 for table in ["overwritten", "reverted"]:
     spark.sql(f"CONVERT TO DELTA {table}")
     shops.write.saveAsTable(table, "delta", "overwrite", partitionBy="day")
+bad = shops.selectExpr("string(raise_error('bad value')) AS shop")
+fails(lambda: bad.write.saveAsTable("overwritten", mode="overwrite"), "bad value")
 shops.write.saveAsTable("reverted", mode="overwrite", partitionBy="day")
+for table, versions in [("overwritten", 3), ("reverted", 4)]:
+    assert spark.sql(f"DESCRIBE HISTORY {table}").count() == versions, table
 spark.sql("INSERT INTO points SELECT named_struct('y', 3, 'x', 4) AS p")
 fails(lambda: spark.sql("CREATE TABLE rejected LIKE original USING csv"), "Format not supported by LIKE")
 fails(lambda: spark.sql("ALTER TABLE original ADD COLUMN note STRING FIRST"), "Position not supported")

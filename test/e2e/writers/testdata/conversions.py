@@ -1,9 +1,9 @@
 """Changes tables between the default format of a Delta Lake catalog and Delta Lake's own rules."""
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
 from functools import partial
+from pathlib import Path
 
-from format_helpers import days, expect_error, here, location_of, orders, spark
+from format_helpers import days, delta_as_default, expect_error, here, location_of, orders, spark
 from pyspark.sql import DataFrame
 
 
@@ -22,6 +22,10 @@ def create_shops(table: str, clause: str = "") -> None:
 
 def mark_of(table: str) -> str:
     return str(spark.sql(f"SHOW TBLPROPERTIES {table} (firesteel.defaultFormat)").collect()[0].value)
+
+
+def versions_of(table: str) -> list[int]:
+    return sorted(row.version for row in spark.sql(f"DESCRIBE HISTORY {table}").collect())
 
 
 def expect_converted(table: str) -> None:
@@ -78,14 +82,54 @@ def convert_paths() -> None:
     assert spark.read.load(str(here / "converted"), format="delta").count() == 1
 
 
-def fail_to_convert_path() -> None:
-    """The conversion leaves an empty log, and the directory must stay usable as Parquet."""
-    path = here / "not_converted"
-    orders("a").write.partitionBy("day").parquet(str(path))
-    expect_error(partial(convert_with_sql, f"parquet.`{path}`"), "partition column")
+def expect_parquet_rows(path: Path, want: list[str]) -> None:
+    """A Delta table must not begin in a directory that has Parquet rows and an empty log."""
     assert (path / "_delta_log").is_dir()
-    orders("b").write.partitionBy("day").parquet(str(path), mode="append")
-    assert sorted(row.day for row in spark.read.parquet(str(path)).collect()) == ["a", "b"]
+    with delta_as_default():
+        append = partial(orders("x").write.save, str(path), mode="append")
+        expect_error(append, "Parquet directory written as Delta")
+    stream = spark.readStream.format("rate").load().writeStream.option("checkpointLocation", f"{path}_checkpoint")
+    expect_error(partial(stream.start, str(path), "delta"), "Parquet directory written as Delta")
+    assert sorted(row.day for row in spark.read.parquet(str(path)).collect()) == want, path
+
+
+def fail_to_convert_path() -> None:
+    """The conversion leaves an empty log. A dynamic overwrite leaves no _SUCCESS."""
+    for mode in ["static", "dynamic"]:
+        path = here / f"not_converted_{mode}"
+        orders("a").write.option("partitionOverwriteMode", mode).parquet(str(path), "overwrite", "day")
+        expect_error(partial(convert_with_sql, f"parquet.`{path}`"), "partition column")
+        expect_parquet_rows(path, ["a"])
+        orders("b").write.parquet(str(path), "append", "day")
+        expect_parquet_rows(path, ["a", "b"])
+        convert_with_sql(f"parquet.`{path}` PARTITIONED BY (day STRING)")
+        orders("c").write.save(str(path), "delta", "append")
+        assert days(f"delta.`{path}`") == ["a", "b", "c"]
+
+    path = here / "not_converted_table"
+    orders("a").write.saveAsTable("not_converted", "parquet", path=str(path))
+    (path / "_SUCCESS").unlink()
+    (path / "corrupt.txt").write_text("This is not Parquet.")
+    expect_error(partial(convert_with_sql, "not_converted"), "corrupt.txt")
+    (path / "corrupt.txt").unlink()
+    (path / "_delta_log/.00000000000000000000.json.tmp").touch()  # a killed driver leaves its unfinished commit
+    expect_parquet_rows(path, ["a"])
+
+
+def retry_first_write() -> None:
+    """A failed first write leaves an empty log too, beside files that the retry must ignore."""
+    bad = spark.range(2, numPartitions=1).selectExpr("if(id = 0, 'a', raise_error('bad value')) AS day")
+    path = here / "retried"
+    expect_error(partial(bad.write.save, str(path), "delta", "append"), "bad value")
+    assert list(path.glob("*.parquet"))
+    orders("b").write.save(str(path), "delta", "append")
+    assert days(f"delta.`{path}`") == ["b"]
+
+    path = here / "retried_as_parquet"
+    unsorted = bad.selectExpr("day", "'web' AS shop")  # it fails before it has written a file
+    expect_error(partial(unsorted.write.save, str(path), "delta", "append", "day"), "bad value")
+    orders("b").write.option("partitionOverwriteMode", "dynamic").parquet(str(path), "overwrite", "day")
+    expect_parquet_rows(path, ["b"])
 
 
 def convert_views() -> None:
@@ -116,7 +160,7 @@ def save_with_other_formats() -> None:
     for writer in writers:
         expect_error(partial(writer.saveAsTable, "changed", "delta", "overwrite"), "Statement changes the format")
     expect_error(partial(shops.write.save, location_of("changed"), "delta", "overwrite"), "changes the format")
-    assert spark.sql("DESCRIBE HISTORY changed").count() == 1
+    assert versions_of("changed") == [0]
     convert_with_sql("changed")  # as the error advises
     expect_error(partial(spark.range(1).write.saveAsTable, "changed", "delta", "overwrite"), "overwriteSchema")
     shops.write.saveAsTable("changed", "delta", "overwrite", "day")
@@ -131,19 +175,9 @@ def save_with_other_formats() -> None:
     shops.write.saveAsTable("changed", "delta", "overwrite", "day", overwriteSchema=True)
     expect_converted("changed")
 
-    # Stock Spark would have dropped the Delta table before this failure.
     expect_error(partial(bad.write.saveAsTable, "changed", mode="overwrite"), "bad value")
-    assert mark_of("changed") == "true"
+    assert mark_of("changed") == "converted"
     assert days("changed") == ["a"]
-
-
-@contextmanager
-def delta_as_default() -> Iterator[None]:
-    """Selects the default format of a catalog that 0.9.0 has created."""
-    default = str(spark.conf.get("spark.sql.sources.default"))
-    spark.conf.set("spark.sql.sources.default", "delta")
-    yield
-    spark.conf.set("spark.sql.sources.default", default)
 
 
 def accept_history(table: str) -> None:
@@ -244,24 +278,44 @@ def overwrite_older_table() -> None:
     orders("d").write.saveAsTable("older", mode="append")
     assert days("older") == ["a", "b", "c", "d"]
 
+    bad = spark.sql("SELECT string(raise_error('bad value')) AS day")
+    expect_error(partial(bad.write.saveAsTable, "older", mode="overwrite"), "bad value")
+    assert versions_of("older") == [0, 1, 2]
+    assert mark_of("older") != "true"
+
     spark.table("older").where("day = 'd'").write.partitionBy("day").saveAsTable("older", mode="overwrite")
-    latest = spark.sql("DESCRIBE HISTORY older LIMIT 1").collect()[0].version
-    assert spark.sql(f"SELECT * FROM older VERSION AS OF {latest - 1}").count() == 4
+    assert versions_of("older") == [0, 1, 2, 3]
+    assert days("older VERSION AS OF 3") == ["d"]
     spark.sql("INSERT INTO older VALUES ('web', 7, 'f')")
     assert mark_of("older") == "true"
     assert days("older") == ["d", "f"]
-    spark.sql("RESTORE TABLE older TO VERSION AS OF 1")
-    assert days("older") == ["a", "b", "c"]
+    spark.sql("RESTORE TABLE older TO VERSION AS OF 2")
+    assert days("older") == ["a", "b", "c", "d"]
     assert spark.table("older").columns == ["day", "shop", "amount"]
     assert mark_of("older") != "true"
+
+
+def overwrite_with_same_columns() -> None:
+    """Delta Lake itself would leave the metadata out of this commit. The mark must be its only change."""
+    spark.sql("CREATE TABLE same (day STRING) USING delta COMMENT 'Days' TBLPROPERTIES (team = 'sales')")
+    spark.sql("ALTER TABLE same ADD CONSTRAINT known CHECK (day IS NOT NULL)")
+    before = spark.sql("DESCRIBE DETAIL same").collect()[0]
+    orders("a").select("day").write.saveAsTable("same", mode="overwrite")
+    after = spark.sql("DESCRIBE DETAIL same").collect()[0]
+    assert (after.id, after.description) == (before.id, "Days")
+    assert after.properties == {**before.properties, "firesteel.defaultFormat": "true"}
+    assert versions_of("same") == [0, 1, 2]
+    assert days("same") == ["a"]
 
 
 convert_tables()
 convert_paths()
 fail_to_convert_path()
+retry_first_write()
 convert_views()
 save_with_other_formats()
 read_converted_versions()
 copy_and_replace_converted_table()
 restore_converted_table()
 overwrite_older_table()
+overwrite_with_same_columns()

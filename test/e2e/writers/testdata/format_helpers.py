@@ -1,5 +1,6 @@
 """The session and the helpers of formats.py and conversions.py."""
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 from pyspark.sql import DataFrame, SparkSession
@@ -23,8 +24,17 @@ def expect_error(action: Callable[[], object], text: str) -> None:
 
 
 def days(table: str) -> list[str]:
-    return sorted(row.day for row in spark.table(table).collect())
+    return sorted(row.day for row in spark.sql(f"SELECT day FROM {table}").collect())
 
 
 def location_of(table: str) -> str:
     return str(spark.sql(f"DESCRIBE DETAIL {table}").collect()[0].location)
+
+
+@contextmanager
+def delta_as_default() -> Iterator[None]:
+    """Selects the default format of a catalog that 0.9.0 has created."""
+    default = str(spark.conf.get("spark.sql.sources.default"))
+    spark.conf.set("spark.sql.sources.default", "delta")
+    yield
+    spark.conf.set("spark.sql.sources.default", default)

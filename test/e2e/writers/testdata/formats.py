@@ -6,7 +6,7 @@ from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
-from format_helpers import days, expect_error, here, location_of, orders, spark
+from format_helpers import days, delta_as_default, expect_error, here, location_of, orders, spark
 from pyspark.sql import DataFrame
 
 has_delta = "Delta" in str(spark.conf.get("spark.sql.extensions", ""))
@@ -264,9 +264,8 @@ def place_columns() -> None:
     assert spark.table("placed").columns == ["note", "shop", "day", "clerk", "till"]
 
 
+@delta_as_default()
 def use_delta_for_paths() -> None:
-    """Has the default format of a catalog that 0.9.0 has created."""
-    spark.conf.set("spark.sql.sources.default", "delta")
     path = str(here / "unnamed")
     for day in "ab":
         orders(day).write.partitionBy("amount").save(path, mode="overwrite")

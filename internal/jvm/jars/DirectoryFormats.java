@@ -1,0 +1,115 @@
+package firesteel;
+
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.FileStatus;
+import org.apache.hadoop.fs.FileSystem;
+import org.apache.hadoop.fs.Path;
+import org.apache.spark.sql.SparkSession;
+
+/**
+ * Determines from its files whether a directory is a Delta table or has Parquet rows. An instance serves one statement.
+ *
+ * <p>Delta Lake creates an empty log before it writes or converts a directory, and leaves it there if it fails. After a
+ * write, the data files are unfinished, and a retry must ignore them. After a conversion, they are the user's rows.
+ * Both kinds have the same names, so only other files tell them apart.
+ */
+final class DirectoryFormats {
+  private static final String LOG = "_delta_log";
+  /** An empty file that identifies Parquet rows. Directories store this name, so it must not change. */
+  private static final String LABEL = "_firesteel_parquet";
+
+  private static final Pattern VERSION = Pattern.compile("\\d+\\..*");
+  private static final Pattern DATA = Pattern.compile(".*\\.parquet|.+=.*");
+  /** Matches the files that a writer of Parquet can leave, and Delta Lake cannot. */
+  private static final Pattern PARQUET_ONLY =
+      Pattern.compile(LABEL + "|_SUCCESS|_spark_metadata|(?!part-\\d+-)[^=]*\\.parquet");
+
+  private final SparkSession session;
+  private Configuration hadoop; // most statements need none, and it is a copy
+
+  DirectoryFormats(SparkSession session) {
+    this.session = session;
+  }
+
+  FileSystem fileSystemOf(Path dir) throws IOException {
+    if (hadoop == null) {
+      hadoop = session.sessionState().newHadoopConf();
+    }
+    return dir.getFileSystem(hadoop);
+  }
+
+  /** Reports whether a directory has a log with a version. One that cannot be read has none. */
+  boolean isTable(Path dir) {
+    Path log = new Path(dir, LOG);
+    if (!exists(log)) {
+      return false;
+    }
+    // A long log has a checkpoint, so only a short log is listed.
+    return exists(new Path(log, "_last_checkpoint")) || hasMatch(namesIn(log), VERSION);
+  }
+
+  /** Reports whether a directory has rows that a new Delta table would ignore. */
+  boolean hasParquetRows(Path dir) {
+    if (isTable(dir)) {
+      return false;
+    }
+    List<String> names = namesIn(dir);
+    if (!hasMatch(names, DATA)) {
+      return false;
+    }
+    // A concurrent first write creates the log before its files, so the log is checked after the listing.
+    return hasMatch(names, PARQUET_ONLY) || !exists(new Path(dir, LOG));
+  }
+
+  /** Keeps the rows of a directory recognizable if its conversion fails. */
+  void labelBeforeConversion(Path dir) {
+    if (!isTable(dir) && hasMatch(namesIn(dir), DATA)) {
+      label(dir);
+    }
+  }
+
+  /** Makes the new rows of a directory recognizable if it has an empty log. It must not be a Delta table. */
+  void labelBeforeWrite(Path dir) {
+    if (exists(new Path(dir, LOG))) {
+      label(dir);
+    }
+  }
+
+  private void label(Path dir) {
+    if (hasMatch(namesIn(dir), PARQUET_ONLY)) {
+      return;
+    }
+    try {
+      fileSystemOf(dir).createNewFile(new Path(dir, LABEL));
+    } catch (IOException e) {
+      // The statement writes to the same directory, and reports the problem.
+    }
+  }
+
+  private boolean exists(Path path) {
+    try {
+      return fileSystemOf(path).exists(path);
+    } catch (IOException e) { // HDFS denies a path below a file, and the statement reports any other problem
+      return false;
+    }
+  }
+
+  private List<String> namesIn(Path dir) {
+    try {
+      FileStatus[] entries = fileSystemOf(dir).listStatus(dir);
+      return Arrays.stream(entries).map(entry -> entry.getPath().getName()).collect(Collectors.toList());
+    } catch (IOException e) { // it is new, or the statement reports the problem
+      return Collections.emptyList();
+    }
+  }
+
+  private static boolean hasMatch(List<String> names, Pattern pattern) {
+    return names.stream().anyMatch(name -> pattern.matcher(name).matches());
+  }
+}
