@@ -1,66 +1,43 @@
 package firesteel;
 
-import java.lang.reflect.Field;
+import java.util.Map;
 import org.apache.hadoop.fs.Path;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.analysis.NoSuchTableException;
-import org.apache.spark.sql.catalyst.optimizer.Optimizer;
 import org.apache.spark.sql.catalyst.rules.RuleExecutor;
 import org.apache.spark.sql.connector.catalog.Identifier;
 import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.connector.catalog.TableCatalog;
 import org.apache.spark.sql.connector.catalog.TableChange;
-import org.apache.spark.sql.execution.datasources.v2.V2SessionCatalog;
 
 /**
  * Changes the mark of a table that a user converts to Delta Lake. Delta Lake itself leaves a marked table unchanged,
- * since it already has that format.
+ * since it already has that format. Also labels the directory of real Parquet files, see DirectoryFormats.
  *
  * <p>CONVERT TO DELTA and DeltaTable.convertToDelta run the same command, but only the statement has a plan that a rule
- * could replace. The command always looks up its table or path in the session catalog. So this class takes the place of
- * Spark's own catalog behind Delta Lake's, and recognizes that lookup.
+ * could replace. The command always looks up its table or path in the session catalog. So TableLookups passes each
+ * lookup to this class, which recognizes that of the command.
  */
-final class Conversions extends V2SessionCatalog {
+final class Conversions {
   private static final String COMMAND = "org.apache.spark.sql.delta.commands.ConvertToDeltaCommandBase";
-  /** The name that Scala gives to the optimizer's field. */
-  private static final String MANAGER = "org$apache$spark$sql$catalyst$optimizer$Optimizer$$catalogManager";
 
   private final SparkSession session;
 
-  private Conversions(SparkSession session) {
-    super(session.sessionState().catalog());
+  Conversions(SparkSession session) {
     this.session = session;
   }
 
-  /**
-   * Installs the class in a session while Spark builds its analyzer, which precedes any use of its catalogs. Only the
-   * optimizer can provide the catalog manager at that time.
-   */
-  static void install(SparkSession session) {
-    try {
-      Object manager = Optimizer.class.getField(MANAGER).get(session.sessionState().optimizer());
-      Field catalog = manager.getClass().getDeclaredField("defaultSessionCatalog");
-      catalog.setAccessible(true);
-      catalog.set(manager, new Conversions(session));
-    } catch (ReflectiveOperationException e) {
-      throw ScalaValues.unsupported(e);
-    }
-  }
-
-  /** Loads a table, and first converts it if it is the target of the command. */
-  @Override
-  public Table loadTable(Identifier name) {
+  /** Prepares the table or the path of a lookup if it is the target of the command. */
+  void prepare(Identifier name) {
     if (!isTargetOfCommand()) {
-      return super.loadTable(name);
+      return;
     }
     // The namespace of a path is its format. The command converts no path with the format delta.
-    boolean isPath = name.name().contains(Path.SEPARATOR);
-    if (!isPath) {
-      convert(name);
+    if (!TablePlans.isPath(name)) {
+      prepareTable(name);
     } else if (String.join(".", name.namespace()).equalsIgnoreCase("parquet")) {
-      checkDirectory(new Path(name.name()));
+      prepareDirectory(new Path(name.name()));
     }
-    return super.loadTable(name);
   }
 
   /**
@@ -77,7 +54,7 @@ final class Conversions extends V2SessionCatalog {
       if (isCall(frame, RuleExecutor.class.getName(), "execute")) {
         analyses++;
       }
-      if (isCall(frame, Conversions.class.getName(), "loadTable")) {
+      if (isCall(frame, Conversions.class.getName(), "prepare")) {
         lookups++;
       }
     }
@@ -89,28 +66,31 @@ final class Conversions extends V2SessionCatalog {
   }
 
   /**
-   * Rejects the directory of a marked table, whose partitions would get their types from the command in stock Spark.
-   * Also rejects a partition of any Delta table, since it has the files of deleted rows too.
+   * Labels a directory of Parquet files. Rejects a marked table's directory, because only in stock Spark would the
+   * command set the types of its partition columns. Also rejects a partition of any Delta table, since that has the
+   * files of deleted rows too.
    */
-  private void checkDirectory(Path dir) {
+  private void prepareDirectory(Path dir) {
     DirectoryFormats formats = new DirectoryFormats(session);
     if (!formats.isTable(dir)) {
       new DeltaDirectories(session).checkParquetSource(dir);
-      formats.labelBeforeConversion(dir);
+      formats.label(dir);
     } else if (DeltaTables.markAt(dir, session) == Mark.PARQUET) {
       throw FormatChanges.rejected(dir);
     }
   }
 
-  private void convert(Identifier name) {
+  /** Converts a marked table, or labels the directory of a table that the command can convert. */
+  private void prepareTable(Identifier name) {
     TableCatalog catalog = DeltaTables.catalogOf(session);
     try {
       Table table = catalog.loadTable(name);
-      String location = table.properties().get(TableCatalog.PROP_LOCATION);
+      Map<String, String> properties = table.properties();
+      boolean isConvertible = properties.getOrDefault(TableCatalog.PROP_PROVIDER, "").matches("(?i)parquet|hive");
       if (Mark.of(table) == Mark.PARQUET) {
         catalog.alterTable(name, TableChange.setProperty(Mark.PROPERTY, Mark.CONVERTED.value));
-      } else if (location != null) { // a view has none
-        new DirectoryFormats(session).labelBeforeConversion(new Path(location));
+      } else if (isConvertible) {
+        new DirectoryFormats(session).label(new Path(properties.get(TableCatalog.PROP_LOCATION)));
       }
     } catch (NoSuchTableException e) {
       // The command's own lookup follows, and reports this error.

@@ -39,7 +39,7 @@ import scala.runtime.BoxedUnit;
  * is optimized. Spark has substituted the user's cached plans by then, so those keep their rows.
  *
  * <p>Delta Lake looks up its current snapshot itself, and so does Iceberg with the settings of a team catalog. This
- * extension also installs what else such a catalog needs: NewTables, DefaultTables, Conversions, FormatChanges,
+ * extension also installs what else such a catalog needs: NewTables, DefaultTables, TableLookups, FormatChanges,
  * OverwriteMarks, ConvertedVersions, StreamsToTables and DeltaDirectories.
  */
 public final class CurrentTables extends AbstractFunction1<SparkSessionExtensions, BoxedUnit> {
@@ -53,7 +53,7 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
     }
     extensions.injectResolutionRule(session -> {
       CheckedListings.install(session.sessionState().conf());
-      Conversions.install(session);
+      TableLookups.install(session);
       return CurrentDefinitions.install(session);
     });
     extensions.injectResolutionRule(NewTables::new);
@@ -101,7 +101,7 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
   }
 
   /** Returns the name and the type of each column. */
-  static List<String> describe(StructType schema) {
+  private static List<String> describe(StructType schema) {
     return Arrays.stream(CharVarcharUtils.replaceCharVarcharWithStringInSchema(schema).fields())
         .map(column -> column.name() + " " + column.dataType().catalogString()).collect(Collectors.toList());
   }

@@ -1,5 +1,6 @@
 package firesteel;
 
+import firesteel.DirectoryFormats.Format;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -8,8 +9,12 @@ import java.util.stream.Stream;
 import org.apache.hadoop.fs.Path;
 import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.catalyst.analysis.ResolvedIdentifier;
+import org.apache.spark.sql.catalyst.plans.logical.CreateTableAsSelect;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
+import org.apache.spark.sql.catalyst.plans.logical.TableSpec;
 import org.apache.spark.sql.catalyst.streaming.WriteToStream;
+import org.apache.spark.sql.connector.catalog.Identifier;
 import org.apache.spark.sql.execution.datasources.DataSource;
 import org.apache.spark.sql.execution.datasources.HadoopFsRelation;
 import org.apache.spark.sql.execution.datasources.InMemoryFileIndex;
@@ -69,6 +74,8 @@ final class DeltaDirectories {
   private void checkNode(LogicalPlan plan) {
     if (plan instanceof SaveIntoDataSourceCommand) {
       deltaPathOf((SaveIntoDataSourceCommand) plan).ifPresent(this::checkDeltaWrite);
+    } else if (plan instanceof CreateTableAsSelect) {
+      checkNewTable((CreateTableAsSelect) plan);
     } else if (plan instanceof WriteToStream) {
       checkSink(((WriteToStream) plan).sink());
     } else if (ScalaValues.isA(plan, "StreamingRelation")) {
@@ -86,6 +93,19 @@ final class DeltaDirectories {
 
   private static boolean isOfDelta(Object object, String simpleName) {
     return object.getClass().getName().endsWith(".delta.sources." + simpleName);
+  }
+
+  /** Delta Lake itself rejects a directory with files, but not if that has an empty log. */
+  private void checkNewTable(CreateTableAsSelect create) {
+    TableSpec spec = (TableSpec) create.productElement(TablePlans.SPEC);
+    Identifier name = ((ResolvedIdentifier) create.name()).identifier();
+    String location = TablePlans.isPath(name) ? name.name() : spec.location().getOrElse(() -> null);
+    if (location == null || !TablePlans.usesDelta(spec, session.sessionState().conf())) {
+      return;
+    }
+    if (!create.ignoreIfExists() || !TablePlans.existingTable(create).isPresent()) {
+      checkDeltaWrite(new Path(session.sessionState().conf().warehousePath(), location));
+    }
   }
 
   private void checkSource(DataSource source) {
@@ -107,29 +127,39 @@ final class DeltaDirectories {
   /** A Delta table ignores files that are not in its log, and an overwrite would delete its files and its history. */
   private void checkFileWrite(Path output) {
     Path dir = tableDirectory(output);
-    if (formats.isTable(dir)) {
+    if (isFinishedTable(dir)) {
       throw new IllegalArgumentException("Files written to a Delta table: the table in " + dir + " would lack their "
           + "rows. Write with format(\"delta\"), or first delete that directory. " + DefaultFormat.MANUAL);
     }
-    formats.labelBeforeWrite(dir);
   }
 
   /** Delta Lake would begin a table without the existing rows, and VACUUM would delete their files. */
   private void checkDeltaWrite(Path dir) {
     if (formats.hasParquetRows(dir)) {
       throw new IllegalArgumentException("Parquet directory written as Delta: a Delta table in " + dir + " would lack "
-          + "its existing rows. Write with format(\"parquet\"), or first run CONVERT TO DELTA. "
-          + DefaultFormat.MANUAL);
+          + "its existing rows. Write with format(\"parquet\"), or first run CONVERT TO DELTA. If only a failed "
+          + "Delta write has left the files, delete them instead. " + DefaultFormat.MANUAL);
     }
   }
 
   /** Spark would return the rows of all versions. */
   private void checkRead(Path dir) {
-    if (formats.isTable(dir)) {
+    if (isFinishedTable(dir)) {
       throw new IllegalArgumentException("Delta table read as Parquet: " + dir + " also has the files of deleted and "
           + "overwritten rows. Read it with spark.read.format(\"delta\").load(PATH), or write it with "
           + "format(\"parquet\"). " + DefaultFormat.MANUAL);
     }
+  }
+
+  /** Reports whether a directory is a Delta table. Rejects an unfinished table, whose files can have partial rows. */
+  private boolean isFinishedTable(Path dir) {
+    Format format = formats.formatOf(dir);
+    if (format == Format.UNFINISHED_DELTA) {
+      throw new IllegalArgumentException("Unfinished Delta table: " + dir + " has a log without versions, so its first "
+          + "write is running or has failed. Repeat that write, or delete the directory. If a conversion of complete "
+          + "Parquet files has failed instead, delete only its _delta_log. " + DefaultFormat.MANUAL);
+    }
+    return format == Format.DELTA;
   }
 
   /** Returns the paths that a plan reads as Parquet without a table. */

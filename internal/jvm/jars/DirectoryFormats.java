@@ -20,6 +20,15 @@ import org.apache.spark.sql.SparkSession;
  * Both kinds have the same names, so only other files tell them apart.
  */
 final class DirectoryFormats {
+  enum Format {
+    /** Any data files are rows. The directory can have the empty log of a failed conversion. */
+    FILES,
+    /** The first Delta write is running or has failed. */
+    UNFINISHED_DELTA,
+    /** The log has a version. */
+    DELTA
+  }
+
   private static final String LOG = "_delta_log";
   /** An empty file that identifies Parquet rows. Directories store this name, so it must not change. */
   private static final String LABEL = "_firesteel_parquet";
@@ -44,51 +53,38 @@ final class DirectoryFormats {
     return dir.getFileSystem(hadoop);
   }
 
-  /** Reports whether a directory has a log with a version. One that cannot be read has none. */
-  boolean isTable(Path dir) {
+  /** Returns the format of a directory. One that is missing or cannot be read has plain files. */
+  Format formatOf(Path dir) {
     Path log = new Path(dir, LOG);
     if (!exists(log)) {
-      return false;
+      return Format.FILES;
     }
     // A long log has a checkpoint, so only a short log is listed.
-    return exists(new Path(log, "_last_checkpoint")) || hasMatch(namesIn(log), VERSION);
+    if (exists(new Path(log, "_last_checkpoint")) || hasMatch(namesIn(log), VERSION)) {
+      return Format.DELTA;
+    }
+    return hasMatch(namesIn(dir), PARQUET_ONLY) ? Format.FILES : Format.UNFINISHED_DELTA;
+  }
+
+  boolean isTable(Path dir) {
+    return formatOf(dir) == Format.DELTA;
   }
 
   /** Reports whether a directory has rows that a new Delta table would ignore. */
   boolean hasParquetRows(Path dir) {
-    if (isTable(dir)) {
-      return false;
-    }
-    List<String> names = namesIn(dir);
-    if (!hasMatch(names, DATA)) {
-      return false;
-    }
-    // A concurrent first write creates the log before its files, so the log is checked after the listing.
-    return hasMatch(names, PARQUET_ONLY) || !exists(new Path(dir, LOG));
+    // A concurrent first write creates the log before its files, so the format is checked again.
+    return formatOf(dir) == Format.FILES && hasMatch(namesIn(dir), DATA) && formatOf(dir) == Format.FILES;
   }
 
-  /** Keeps the rows of a directory recognizable if its conversion fails. */
-  void labelBeforeConversion(Path dir) {
-    if (!isTable(dir) && hasMatch(namesIn(dir), DATA)) {
-      label(dir);
-    }
-  }
-
-  /** Makes the new rows of a directory recognizable if it has an empty log. It must not be a Delta table. */
-  void labelBeforeWrite(Path dir) {
-    if (exists(new Path(dir, LOG))) {
-      label(dir);
-    }
-  }
-
-  private void label(Path dir) {
-    if (hasMatch(namesIn(dir), PARQUET_ONLY)) {
+  /** Keeps a directory of Parquet files recognizable in case its conversion fails. */
+  void label(Path dir) {
+    if (!exists(dir) || hasMatch(namesIn(dir), PARQUET_ONLY)) {
       return;
     }
     try {
       fileSystemOf(dir).createNewFile(new Path(dir, LABEL));
     } catch (IOException e) {
-      // The statement writes to the same directory, and reports the problem.
+      // The conversion writes to the same directory, and reports the problem.
     }
   }
 

@@ -4,13 +4,10 @@ import java.util.Optional;
 import org.apache.hadoop.fs.Path;
 import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.SparkSession;
-import org.apache.spark.sql.catalyst.analysis.NoSuchTableException;
-import org.apache.spark.sql.catalyst.analysis.ResolvedIdentifier;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.TableSpec;
 import org.apache.spark.sql.catalyst.rules.Rule;
 import org.apache.spark.sql.connector.catalog.Table;
-import org.apache.spark.sql.connector.catalog.TableCatalog;
 import org.apache.spark.sql.execution.datasources.SaveIntoDataSourceCommand;
 
 /**
@@ -35,17 +32,14 @@ final class FormatChanges extends Rule<LogicalPlan> {
       return plan;
     }
     TableSpec spec = (TableSpec) plan.productElement(TablePlans.SPEC);
-    boolean writesDelta = TablePlans.providerOf(spec, session.sessionState().conf()).equalsIgnoreCase("delta");
-    if (!writesDelta || Mark.isSpecifiedIn(spec.properties())) {
+    if (!TablePlans.usesDelta(spec, session.sessionState().conf()) || Mark.isSpecifiedIn(spec.properties())) {
       return plan;
     }
-    ResolvedIdentifier name = (ResolvedIdentifier) plan.productElement(TablePlans.NAME);
-    Table table;
-    try {
-      table = ((TableCatalog) name.catalog()).loadTable(name.identifier());
-    } catch (NoSuchTableException e) { // a new table gets the properties of the plan
-      return plan;
-    }
+    return TablePlans.existingTable(plan).map(table -> withMarkOf(table, plan, spec)).orElse(plan);
+  }
+
+  /** Returns a plan that gives the new table the mark that follows from the old table's. */
+  private static LogicalPlan withMarkOf(Table table, LogicalPlan plan, TableSpec spec) {
     boolean keepsProperties = TablePlans.hasQuery(plan) && Overwrites.isFromSaveAsTable(plan);
     if (keepsProperties && Mark.of(table) == Mark.PARQUET) {
       throw rejected(table.name());
@@ -61,7 +55,8 @@ final class FormatChanges extends Rule<LogicalPlan> {
   static RuntimeException rejected(Object table) {
     return new IllegalArgumentException("Statement changes the format: " + table + " was saved without a format, so "
         + "stock Spark would begin a new Delta table in its place. To keep its columns, properties and history, first "
-        + "run CONVERT TO DELTA with the table's name. To discard them, first drop the table. " + DefaultFormat.MANUAL);
+        + "run CONVERT TO DELTA with the table's name. To discard them, first drop the table, and delete its directory "
+        + "if that remains. " + DefaultFormat.MANUAL);
   }
 
   private void checkSave(SaveIntoDataSourceCommand save) {

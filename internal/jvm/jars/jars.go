@@ -82,7 +82,7 @@ var (
 			"CurrentDefinitions CurrentTables DefaultFormat DefaultTables DeltaDirectories DeltaOnFiles DeltaOnS3 " +
 			"DeltaTables DeniedPaths DirectoryFormats FormatChanges LocalMaster Mark NewTables OverwriteMarks " +
 			"Overwrites PartitionColumns SafeWrites ScalaValues SharedPathsProbe StageOutput StreamCheckpoints " +
-			"StreamRecord StreamsToTables TableCopies TableLocations TablePlans"}
+			"StreamRecord StreamsToTables TableCopies TableLocations TableLookups TablePlans"}
 
 	// All lists the jars for the generator and the test.
 	All = []Jar{Canary, Catalog, Connect, HadoopFetch, History, Loan, Loss, Packages, Resolver, Storage,

@@ -34,6 +34,13 @@ func TestConversionsOfDefaultTables(t *testing.T) {
 	})
 }
 
+// TestOverwritesWithOldDeltaLake uses Spark 3.5.0, whose library set has Delta Lake 3.2.
+func TestOverwritesWithOldDeltaLake(t *testing.T) {
+	r, err := spark.Find("3.5.0")
+	scope.Must(t, err)
+	runWithDefaultFormat(t, r, "old_delta.py")
+}
+
 func forEachRelease(t *testing.T, test func(*testing.T, spark.Release)) {
 	releases, err := spark.Chosen()
 	scope.Must(t, err)

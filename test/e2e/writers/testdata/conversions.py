@@ -20,8 +20,9 @@ def create_shops(table: str, clause: str = "") -> None:
     spark.sql(f"CREATE TABLE {table} {clause} PARTITIONED BY (day) AS SELECT 'web' AS shop, 'a' AS day")
 
 
-def mark_of(table: str) -> str:
-    return str(spark.sql(f"SHOW TBLPROPERTIES {table} (firesteel.defaultFormat)").collect()[0].value)
+def mark_of(table: str) -> str | None:
+    properties = {row.key: row.value for row in spark.sql(f"SHOW TBLPROPERTIES {table}").collect()}
+    return properties.get("firesteel.defaultFormat")
 
 
 def versions_of(table: str) -> list[int]:
@@ -86,10 +87,16 @@ def expect_parquet_rows(path: Path, want: list[str]) -> None:
     """A Delta table must not begin in a directory that has Parquet rows and an empty log."""
     assert (path / "_delta_log").is_dir()
     with delta_as_default():
-        append = partial(orders("x").write.save, str(path), mode="append")
-        expect_error(append, "Parquet directory written as Delta")
-    stream = spark.readStream.format("rate").load().writeStream.option("checkpointLocation", f"{path}_checkpoint")
-    expect_error(partial(stream.start, str(path), "delta"), "Parquet directory written as Delta")
+        stream = spark.readStream.format("rate").load().writeStream
+        writes: list[Callable[[], object]] = [
+            partial(orders("x").write.save, str(path), mode="append"),
+            partial(orders("x").write.saveAsTable, "hiding", path=str(path)),
+            partial(spark.sql, f"CREATE TABLE IF NOT EXISTS hiding LOCATION '{path}' AS SELECT 'x' AS day"),
+            partial(spark.sql, f"CREATE TABLE delta.`{path}` AS SELECT 'x' AS day"),
+            partial(stream.start, str(path), checkpointLocation=f"{path}_checkpoint"),
+        ]
+        for write in writes:
+            expect_error(write, "Parquet directory written as Delta")
     assert sorted(row.day for row in spark.read.parquet(str(path)).collect()) == want, path
 
 
@@ -114,6 +121,28 @@ def fail_to_convert_path() -> None:
     (path / "corrupt.txt").unlink()
     (path / "_delta_log/.00000000000000000000.json.tmp").touch()  # a killed driver leaves its unfinished commit
     expect_parquet_rows(path, ["a"])
+    spark.sql(f"CREATE TABLE IF NOT EXISTS not_converted USING delta LOCATION '{path}' AS SELECT 'x' AS day")
+    assert days("not_converted") == ["a"]
+
+
+def use_logs_of_other_programs() -> None:
+    """A conversion without Firesteel's extension has left the empty log, and no label."""
+    streamed = here / "streamed"
+    orders("a").write.parquet(str(here / "stream_input"))
+    source = spark.readStream.schema(orders("a").schema).parquet(str(here / "stream_input"))
+    sink = source.writeStream.trigger(availableNow=True)
+    sink.start(str(streamed), "parquet", checkpointLocation=f"{streamed}_progress").awaitTermination()
+    (streamed / "_delta_log").mkdir()
+    expect_parquet_rows(streamed, ["a"])
+
+    path = here / "unlabeled"
+    orders("a").write.parquet(str(path))
+    (path / "_delta_log").mkdir()
+    expect_parquet_rows(path, ["a"])
+    (path / "_SUCCESS").unlink()
+    expect_error(spark.read.parquet(str(path)).count, "Unfinished Delta table")
+    next(path.glob("part-*")).rename(path / "orders.parquet")
+    expect_parquet_rows(path, ["a"])
 
 
 def retry_first_write() -> None:
@@ -122,14 +151,11 @@ def retry_first_write() -> None:
     path = here / "retried"
     expect_error(partial(bad.write.save, str(path), "delta", "append"), "bad value")
     assert list(path.glob("*.parquet"))
+    expect_error(spark.read.parquet(str(path)).count, "Unfinished Delta table")
+    expect_error(partial(orders("x").write.parquet, str(path), "append"), "Unfinished Delta table")
+    expect_error(partial(convert_with_sql, f"parquet.`{path}`"), "Unfinished Delta table")
     orders("b").write.save(str(path), "delta", "append")
     assert days(f"delta.`{path}`") == ["b"]
-
-    path = here / "retried_as_parquet"
-    unsorted = bad.selectExpr("day", "'web' AS shop")  # it fails before it has written a file
-    expect_error(partial(unsorted.write.save, str(path), "delta", "append", "day"), "bad value")
-    orders("b").write.option("partitionOverwriteMode", "dynamic").parquet(str(path), "overwrite", "day")
-    expect_parquet_rows(path, ["b"])
 
 
 def convert_views() -> None:
@@ -159,7 +185,8 @@ def save_with_other_formats() -> None:
     ]
     for writer in writers:
         expect_error(partial(writer.saveAsTable, "changed", "delta", "overwrite"), "Statement changes the format")
-    expect_error(partial(shops.write.save, location_of("changed"), "delta", "overwrite"), "changes the format")
+    by_path = partial(shops.write.save, location_of("changed"), "delta", "overwrite")
+    expect_error(by_path, "Statement changes the format")
     assert versions_of("changed") == [0]
     convert_with_sql("changed")  # as the error advises
     expect_error(partial(spark.range(1).write.saveAsTable, "changed", "delta", "overwrite"), "overwriteSchema")
@@ -281,7 +308,7 @@ def overwrite_older_table() -> None:
     bad = spark.sql("SELECT string(raise_error('bad value')) AS day")
     expect_error(partial(bad.write.saveAsTable, "older", mode="overwrite"), "bad value")
     assert versions_of("older") == [0, 1, 2]
-    assert mark_of("older") != "true"
+    assert mark_of("older") is None
 
     spark.table("older").where("day = 'd'").write.partitionBy("day").saveAsTable("older", mode="overwrite")
     assert versions_of("older") == [0, 1, 2, 3]
@@ -292,7 +319,7 @@ def overwrite_older_table() -> None:
     spark.sql("RESTORE TABLE older TO VERSION AS OF 2")
     assert days("older") == ["a", "b", "c", "d"]
     assert spark.table("older").columns == ["day", "shop", "amount"]
-    assert mark_of("older") != "true"
+    assert mark_of("older") is None
 
 
 def overwrite_with_same_columns() -> None:
@@ -308,9 +335,25 @@ def overwrite_with_same_columns() -> None:
     assert days("same") == ["a"]
 
 
+def overwrite_external_table() -> None:
+    """Stock Spark leaves the directory unchanged, unless the overwrite specifies it."""
+    path = str(here / "external")
+    orders("a").write.save(path, "delta")
+    spark.sql(f"CREATE TABLE external USING delta LOCATION '{path}'")
+    expect_error(partial(orders("b").write.saveAsTable, "external", mode="overwrite"), "is an external Delta table")
+    assert versions_of("external") == [0]
+
+    orders("c").write.saveAsTable("external", mode="overwrite", path=path)
+    assert days("external") == ["c"]
+    assert mark_of("external") == "true"
+    orders("d").write.saveAsTable("external", mode="overwrite")
+    assert days(f"delta.`{path}`") == ["d"]
+
+
 convert_tables()
 convert_paths()
 fail_to_convert_path()
+use_logs_of_other_programs()
 retry_first_write()
 convert_views()
 save_with_other_formats()
@@ -319,3 +362,4 @@ copy_and_replace_converted_table()
 restore_converted_table()
 overwrite_older_table()
 overwrite_with_same_columns()
+overwrite_external_table()

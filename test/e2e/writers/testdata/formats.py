@@ -3,6 +3,7 @@
 Each line that begins with OBSERVED must be the same on stock Spark and with the default format of a Delta Lake catalog.
 """
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
@@ -108,6 +109,22 @@ def overwrite_tables() -> None:
     orders("d").select("amount", "day").write.saveAsTable("saved", mode="overwrite")
     observe("fewer columns", spark.table("saved"))
     expect_provider("saved", "delta")
+
+
+def write_from_thread() -> None:
+    """The JVM's thread that serves a thread of Python has no active session."""
+    writes = [
+        lambda: orders("a").write.partitionBy("day").saveAsTable("threaded", mode="append"),
+        lambda: orders("b").write.partitionBy("day").saveAsTable("threaded", mode="append"),
+        lambda: orders("c").write.partitionBy("day").saveAsTable("threaded", mode="overwrite"),
+        lambda: orders("d").select("shop", "amount", "day").write.insertInto("threaded"),
+        lambda: orders("e").select("shop", "amount", "day").write.insertInto("threaded", overwrite=True),
+    ]
+    with ThreadPoolExecutor(1) as pool:
+        for write in writes:
+            pool.submit(write).result()
+            observe("from a thread", spark.table("threaded"))
+    expect_provider("threaded", "delta")
 
 
 def write_structs(table: str, column: str) -> None:
@@ -281,6 +298,7 @@ write_tables_at_paths()
 write_tables()
 add_columns()
 overwrite_tables()
+write_from_thread()
 write_structs("points", "{}")
 write_structs("nested_points", "map(1, array({}))")
 write_void()
