@@ -59,8 +59,7 @@ final class DirectoryFormats {
     if (!exists(log)) {
       return Format.FILES;
     }
-    // A long log has a checkpoint, so only a short log is listed.
-    if (exists(new Path(log, "_last_checkpoint")) || hasMatch(namesIn(log), VERSION)) {
+    if (hasVersion(log)) {
       return Format.DELTA;
     }
     return hasMatch(namesIn(dir), PARQUET_ONLY) ? Format.FILES : Format.UNFINISHED_DELTA;
@@ -88,6 +87,15 @@ final class DirectoryFormats {
     }
   }
 
+  private boolean hasVersion(Path log) {
+    try {
+      // A long log has a checkpoint, so only a short log is listed.
+      return exists(new Path(log, "_last_checkpoint")) || hasMatch(list(log), VERSION);
+    } catch (IOException e) { // nothing shows that the log is empty, so the table must stay protected
+      return true;
+    }
+  }
+
   private boolean exists(Path path) {
     try {
       return fileSystemOf(path).exists(path);
@@ -98,11 +106,15 @@ final class DirectoryFormats {
 
   private List<String> namesIn(Path dir) {
     try {
-      FileStatus[] entries = fileSystemOf(dir).listStatus(dir);
-      return Arrays.stream(entries).map(entry -> entry.getPath().getName()).collect(Collectors.toList());
+      return list(dir);
     } catch (IOException e) { // it is new, or the statement reports the problem
       return Collections.emptyList();
     }
+  }
+
+  private List<String> list(Path dir) throws IOException {
+    FileStatus[] entries = fileSystemOf(dir).listStatus(dir);
+    return Arrays.stream(entries).map(entry -> entry.getPath().getName()).collect(Collectors.toList());
   }
 
   private static boolean hasMatch(List<String> names, Pattern pattern) {
