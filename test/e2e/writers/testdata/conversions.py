@@ -3,7 +3,15 @@ from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
-from format_helpers import days, delta_as_default, expect_error, here, location_of, orders, spark
+from format_helpers import (
+    days,
+    delta_as_default,
+    expect_error,
+    here,
+    location_of,
+    orders,
+    spark,
+)
 from pyspark.sql import DataFrame
 
 

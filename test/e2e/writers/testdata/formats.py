@@ -7,7 +7,15 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
-from format_helpers import days, delta_as_default, expect_error, here, location_of, orders, spark
+from format_helpers import (
+    days,
+    delta_as_default,
+    expect_error,
+    here,
+    location_of,
+    orders,
+    spark,
+)
 from pyspark.sql import DataFrame
 
 has_delta = "Delta" in str(spark.conf.get("spark.sql.extensions", ""))
