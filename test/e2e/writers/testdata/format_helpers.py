@@ -24,7 +24,7 @@ def expect_error(action: Callable[[], object], text: str) -> None:
 
 
 def days(table: str) -> list[str]:
-    return sorted(row.day for row in spark.sql(f"SELECT day FROM {table}").collect())
+    return sorted(row.day for row in spark.sql(f"SELECT * FROM {table}").collect())
 
 
 def location_of(table: str) -> str:
