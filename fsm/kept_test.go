@@ -188,7 +188,8 @@ func newKeptLogs(t *testing.T) []keptLog {
 	restore.add(fresh.log)
 
 	logs := []keptLog{random, every, restore, keptSchedules(t), keptPreemption(t), keptSessions(t),
-		keptCleanRuns(t), keptFixedCatalogs(t), keptUpgrade(t), keptRetries(t)}
+		keptCleanRuns(t), keptFixedCatalogs(t), keptUpgrade(t), keptRetries(t), keptLosses(t),
+		keptBackfill(t), keptAccounts(t)}
 	return slices.Concat(logs, keptHolds(t), keptYielding(t))
 }
 
