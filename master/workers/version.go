@@ -32,3 +32,14 @@ func (m *Manager) checkVersion(ctx context.Context, h *clusterpb.Hello) error {
 	}
 	return status.Errorf(codes.FailedPrecondition, "worker %s is older than 0.9.0: %s", h.GetId(), upgradeHint)
 }
+
+// Protocol returns the protocol of a Firesteel worker that has a session with this leader; see
+// rpc.Protocol. connected is false for any other worker, including a stock Spark Worker.
+func (m *Manager) Protocol(workerID string) (protocol int, connected bool) {
+	conn, _ := m.deps.Dispatcher.Conn(workerID)
+	session, ok := conn.(*goWorkerConn)
+	if !ok {
+		return 0, false
+	}
+	return session.protocol, true
+}
