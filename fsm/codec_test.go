@@ -208,6 +208,8 @@ func commands() []Command {
 		&RegisterTaskApp{testNative("s"), appIDs, Limits{}}, &CommitJournal{"driver-0000", JournalPart{7, 2, 1}},
 		&StopDrainedServer{"d", 1, 2},
 		&LogOut{"ana", EndedSession{"s", 5}, 4},
+		&FinishUpgrade{1, []byte("basis"), Pins{[]SchedulePin{{ScheduleKey{"ana", "n"}, map[string]string{"k": "v"},
+			&FixedCatalog{Name: "a"}, "a", true}}}, []UpgradeChange{{"schedule ana/n", "text", "remedy", true}}, 2},
 	}
 }
 
@@ -253,7 +255,7 @@ func TestCommandNumbersNeverChange(t *testing.T) {
 		183, 184, 185, 470, 186, 101,
 		10, 11, 12, 13, 14, 20, 30, 31, 32, 33,
 		34, 35, 340, 40, 48, 41, 42, 43, 47, 44, 45, 46, 49, 50, 60, 61, 62, 63, 500, 64,
-		120, 121, 122, 123, 51, 52, 53, 54, 16, 17, 570, 530}
+		120, 121, 122, 123, 51, 52, 53, 54, 16, 17, 570, 530, 600}
 	for i, c := range commands() {
 		if numberOf(c) != want[i] {
 			t.Errorf("%T has number %d, want %d", c, numberOf(c), want[i])

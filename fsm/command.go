@@ -205,6 +205,8 @@ func (s *State) Check(b []byte) error {
 		return cmp.Or(err, ErrUnknownCommand)
 	case *RaiseFormat:
 		return checkNewest(c.To)
+	case *FinishUpgrade:
+		return checkNewest(c.To)
 	case *SetCluster:
 		return checkNewest(c.Format)
 	}

@@ -189,7 +189,7 @@ func newKeptLogs(t *testing.T) []keptLog {
 
 	logs := []keptLog{random, every, restore, keptSchedules(t), keptPreemption(t), keptSessions(t),
 		keptCleanRuns(t), keptFixedCatalogs(t), keptUpgrade(t), keptRetries(t), keptLosses(t),
-		keptBackfill(t), keptAccounts(t)}
+		keptBackfill(t), keptAccounts(t), keptFinishedUpgrade(t)}
 	return slices.Concat(logs, keptHolds(t), keptYielding(t))
 }
 

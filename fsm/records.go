@@ -455,6 +455,8 @@ type counters struct {
 	Settings *SiteSettings `cbor:"392,keyasint,omitempty"`
 	// CreatedFormat is the format with which the cluster was created, and decides its defaults; 0 before format 9.
 	CreatedFormat int `cbor:"91,keyasint,omitempty"`
+	// Upgrade is nil until a FinishUpgrade.
+	Upgrade *UpgradeRecord `cbor:"600,keyasint,omitempty"`
 	// TicketKey is secret, see SetTicketKey.
 	TicketKey []byte `cbor:"13,keyasint,omitempty"`
 	// RestoredFrom is the id of the last other cluster whose snapshot was restored.

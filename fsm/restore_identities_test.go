@@ -125,7 +125,7 @@ func TestRestoreClassifiesEveryCounter(t *testing.T) {
 			internal: "AppSeq DriverSeq EndSeq RequestSeq",
 			repeated: "NameLinking Queues Pools Settings",
 			"the later claim of a free account is lost, and its next user takes it": "AccountClaims",
-			plain: "UsageSince UsageHoursSince Next ConnectUses CreatedFormat",
+			plain: "UsageSince UsageHoursSince Next ConnectUses CreatedFormat Upgrade",
 		},
 		reflect.TypeFor[poolState](): {fresh: "Instances", internal: "LastID", repeated: "Pools"},
 		reflect.TypeFor[User](): {

@@ -67,6 +67,7 @@ func (r *restorer) run() {
 		r.addApp(a)
 	}
 	r.restoreSettings()
+	r.restoreUpgradeRecord()
 	r.restoreQueues()
 	r.restorePools()
 	r.addCompleted()

@@ -71,3 +71,6 @@ const jobBaseFormat = 10
 // CreatedWithJobBase reports whether Spark has always resolved the relative paths of a project in its job directory. In
 // an older cluster, Connect clients from before format 11 have their output in the directories of their servers.
 func (s *State) CreatedWithJobBase() bool { return s.counters.CreatedFormat >= jobBaseFormat }
+
+// CreatedWithSameDefaults reports whether the cluster has never had the defaults of releases before 0.10.0.
+func (s *State) CreatedWithSameDefaults() bool { return s.counters.CreatedFormat >= SameDefaultsFormat }

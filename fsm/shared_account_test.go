@@ -89,7 +89,7 @@ func TestAccountOfARemovedUserServesNobody(t *testing.T) {
 func TestUpgradeGivesAccountsToTheOnlyUser(t *testing.T) {
 	t.Parallel()
 	h := firstFormat(t)
-	h.do(&RaiseFormat{To: LiveFormat}, nil)
+	h.do(&RaiseFormat{To: SameDefaultsFormat - 1}, nil)
 	h.do(addUser("ana", RoleSubmitter, "t1"), nil)
 	h.worker("w1", underAccount("1000"))
 	h.do(&RaiseFormat{To: NewestFormat()}, nil)
@@ -103,7 +103,7 @@ func TestUpgradeGivesAccountsToTheOnlyUser(t *testing.T) {
 func TestReloadLimitsTheClaimOfAnUpgradeToTheWorkersAccount(t *testing.T) {
 	t.Parallel()
 	h := firstFormat(t)
-	h.do(&RaiseFormat{To: LiveFormat}, nil)
+	h.do(&RaiseFormat{To: SameDefaultsFormat - 1}, nil)
 	h.do(addUser("ana", RoleSubmitter, "t1"), nil)
 	h.do(addUser("dashboard", RoleViewer, "t3"), nil)
 	inGeneration := func(n uint32) func(*Worker) { return func(w *Worker) { w.Agent.Generation = n } }

@@ -2,44 +2,25 @@ package master
 
 import (
 	"context"
-	"fmt"
-	"path/filepath"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/backup"
-	"github.com/firesteel/firesteel/internal/backup/snapfile"
-	"github.com/firesteel/firesteel/lib/atomicfile"
-	"github.com/firesteel/firesteel/master/quorum/replay"
-	"github.com/firesteel/firesteel/master/settings/pinning"
-	"github.com/firesteel/firesteel/master/users"
+	"github.com/firesteel/firesteel/master/upgrade"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
-// saveOldData implements quorum.Config.SaveOldData. The backup has no keys, since those remain beside it.
-func (m *Master) saveOldData(s *fsm.State) (path string, err error) {
-	name := fmt.Sprintf("before-upgrade-format-%d-index-%d.snapshot", s.Format(), s.Index())
-	path = filepath.Join(m.cfg.DataDir, name)
-	file, err := atomicfile.Create(path, 0o600)
-	if err != nil {
-		return "", err
+// upgrader returns the quorum's Upgrader. It is called before this master has its other parts.
+func (m *Master) upgrader() *upgrade.Upgrader {
+	return &upgrade.Upgrader{
+		Log: m.log, MasterID: m.cfg.ID, DataDir: m.cfg.DataDir, Settings: &m.cfg.Spark,
+		State: func() *fsm.State { return m.fsm.State() },
+		Protocol: func(workerID string) (protocol int, connected bool) {
+			if d := m.leader.Load(); d != nil {
+				return d.workers.Protocol(workerID)
+			}
+			return 0, false
+		},
+		ForeignDirs: func(ctx context.Context, users []string) []*clusterpb.UpgradeItem {
+			return m.machines().ForeignDirs(ctx, users)
+		},
 	}
-	defer file.Discard()
-	meta := snapfile.Meta{ClusterID: s.ClusterID(), Index: s.Index(), Term: s.Term(), SavedMS: now(), SavedBy: m.cfg.ID}
-	if err := snapfile.WriteWith(file, meta, s, backup.Files(m.cfg.DataDir, s, nil)); err != nil {
-		return "", err
-	}
-	return path, file.Commit()
-}
-
-// prepareUpgrade implements quorum.Config.PrepareUpgrade.
-func (m *Master) prepareUpgrade(ctx context.Context) (notes []string, err error) {
-	if m.fsm.State().HasFormerDefaults() {
-		if err := users.CheckUpgrade(m.fsm.State(), m.cfg.Spark.Auth, now()); err != nil {
-			return nil, err
-		}
-	}
-	notes, err = pinning.Cluster(replay.Without(ctx), m.fsm.State(), &m.cfg.Spark, now(), m.quorum.ProposeLocal)
-	for _, note := range notes {
-		m.log.Warn("existing work upgraded", "change", note)
-	}
-	return notes, err
 }

@@ -22,6 +22,7 @@ func (m *Master) openUsers() component {
 		Masters:    m.quorum.MasterAddresses,
 		MastersURL: m.quorum.MastersURL, Admin: m.admin, Connect: m.connectSettings,
 		Gateways: m.connectGateways, DNSName: m.dnsName(),
+		ForeignDirs:    m.machines().ForeignDirs,
 		NoteConnectUse: func(ctx context.Context, user string) { m.servers.NoteUse(ctx, user) },
 	})
 	return component{}

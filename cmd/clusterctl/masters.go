@@ -8,7 +8,6 @@ import (
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/output"
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/overview"
 	"github.com/firesteel/firesteel/cmd/internal/cliflags"
-	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -45,8 +44,11 @@ func mastersCommand() *cli.Command {
 				Name:  "finish-upgrade",
 				Usage: "finish a rolling upgrade and enable the new version's features; rollback is then impossible",
 				Description: "Upgraded masters keep using the old state format, so that a rollback is possible\n" +
-					"until you run this command. Nothing is changed if any member of the quorum still\n" +
-					"runs the old version or does not respond.",
+					"until you run this command. Nothing is changed if a master or a worker still runs the\n" +
+					"old version, or if a member of the quorum does not respond. The command can be\n" +
+					"repeated, and lists all changes each time.",
+				Flags: []cli.Flag{&cli.BoolFlag{Name: "dry-run",
+					Usage: "list what the upgrade needs and changes, without changing anything"}},
 				Action: runFinishUpgrade,
 			},
 		},
@@ -145,40 +147,3 @@ func runTransfer(c *cli.Context) error {
 	})
 }
 
-type upgradeJSON struct {
-	Format int32 `json:"format"`
-	Before int32 `json:"before"`
-	// Notes say what the upgrade has written into existing work.
-	Notes []string `json:"notes,omitempty"`
-}
-
-func (u *upgradeJSON) Table(t *output.Table) {
-	if u.Format == u.Before {
-		t.Line("The upgrade is already finished: the cluster uses state format %d, the newest that its masters "+
-			"support.", u.Format)
-		return
-	}
-	t.Line("Upgrade finished: the cluster now uses state format %d instead of %d. Older versions can no longer "+
-		"join as masters.",
-		u.Format, u.Before)
-	for _, note := range u.Notes {
-		t.Line("%s", output.Cell(note))
-	}
-}
-
-func runFinishUpgrade(c *cli.Context) error {
-	return with(c, 0, 0, "", func(ctx context.Context, cl *client.Client) error {
-		reply, err := cl.Quorum().FinishUpgrade(ctx, &clusterpb.FinishUpgradeRequest{})
-		if err != nil {
-			return err
-		}
-		s, err := overview.Fetch(ctx, cl, false)
-		if err != nil {
-			return err
-		}
-		if err := overview.UnfinishedUpgrade(s.Masters, reply.GetFormat(), int32(fsm.NewestFormat())); err != nil {
-			return err
-		}
-		return show(c, &upgradeJSON{Format: reply.GetFormat(), Before: reply.GetBefore(), Notes: reply.GetNotes()})
-	})
-}

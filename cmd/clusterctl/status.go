@@ -26,6 +26,7 @@ func runStatus(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
+		out.CheckUpgrade(ctx, cl)
 		if err := show(c, out); err != nil {
 			return err
 		}

@@ -202,11 +202,18 @@ func keyringOf(credentials *authority.Credentials) func() []string {
 	return func() []string { return credentials.Bundle().SparkSecrets() }
 }
 
-// hadNoDriverFiles returns config.MasterFlags.HadNoDriverFiles. credentials may be nil.
-func hadNoDriverFiles(credentials *authority.Credentials) bool {
+// bundleOf returns nil without credentials.
+func bundleOf(credentials *authority.Credentials) *authority.Bundle {
 	if credentials == nil {
+		return nil
+	}
+	return new(credentials.Bundle())
+}
+
+// hadNoDriverFiles returns config.MasterFlags.HadNoDriverFiles. bundle may be nil.
+func hadNoDriverFiles(bundle *authority.Bundle) bool {
+	if bundle == nil {
 		return true
 	}
-	bundle := credentials.Bundle()
 	return bundle.Generation == 0 && !bundle.NewCluster
 }

@@ -185,7 +185,7 @@ func masterConfig(c *cli.Context) (master.Config, error) {
 		Host: given(c, "host", c.String), Port: given(c, "port", c.Int), WebUIPort: given(c, "webui-port", c.Int),
 		RESTPort: given(c, "rest-port", c.Int), PropertiesFile: c.String("properties-file"),
 		Keyring: keyringOf(credentials), Bind: c.String("bind"), ConnectWarm: given(c, "connect-warm", c.Int),
-		HadNoDriverFiles: hadNoDriverFiles(credentials),
+		HadNoDriverFiles: hadNoDriverFiles(bundleOf(credentials)),
 		FromSetup:        credentials != nil && credentials.Bundle().Setup != "", DataDir: c.String("data-dir"),
 	}, env)
 	if err != nil {

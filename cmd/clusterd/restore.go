@@ -113,6 +113,7 @@ func runRestore(c *cli.Context) error {
 	}
 	fmt.Fprintf(w, "Start this master. The cluster is restored when these masters are running: %s.\n",
 		strings.Join(masters, ", "))
+	fmt.Fprint(w, restoredChanges(c.String("data-dir"), done.State))
 	fmt.Fprint(w, afterRestore(done.State, backup.NeedsKeys(done.File.File)))
 	return nil
 }

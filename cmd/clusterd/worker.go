@@ -174,8 +174,8 @@ const ephemeralTimeout = 10 * time.Minute
 // siteConfDir is the FIRESTEEL_CONF_DIR of the package's units.
 const siteConfDir = "/etc/firesteel"
 
-// useSiteConfiguration gives the worker of a pool the configuration that the package's unit gives a static
-// worker. An empty variable opts out.
+// useSiteConfiguration gives a process, such as the worker of a pool, the configuration that the package's units give
+// the daemons. An empty variable opts out.
 func useSiteConfiguration() error {
 	if _, set := os.LookupEnv(sparkenv.OwnDirVariable); set || sparkenv.Missing(siteConfDir) {
 		return nil

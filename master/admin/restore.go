@@ -14,6 +14,7 @@ import (
 	"github.com/firesteel/firesteel/internal/backup"
 	"github.com/firesteel/firesteel/internal/backup/snapfile"
 	"github.com/firesteel/firesteel/internal/backup/storedfiles"
+	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/master/quorum/replay"
 	"github.com/firesteel/firesteel/master/settings/pinning"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -167,9 +168,8 @@ func (a *Server) Restore(ctx context.Context, s *fsm.State, opts *clusterpb.Rest
 	if err != nil {
 		return done, 0, err
 	}
-	if !own.HasFormerDefaults() {
-		s, done.Notes = pinning.Backup(s, &a.deps.Settings, now())
-	}
+	s, changes := pinning.Backup(s, &a.deps.Settings, own.Format(), now())
+	done.Notes = view.UpgradeNotes(changes)
 	var raw bytes.Buffer
 	if err := s.Write(&raw); err != nil {
 		return done, 0, err

@@ -35,6 +35,10 @@ func (f forwarder) Forward(ctx context.Context, leader, _ string, cmd []byte) ([
 
 // Propose implements clusterpb.QuorumServer.
 func (q Server) Propose(ctx context.Context, r *clusterpb.ProposeRequest) (*clusterpb.ProposeReply, error) {
+	// A master of the previous release serves older data. Its command could escape the pins of the conversion.
+	if err := q.m.awaitLiveFormat(ctx); err != nil {
+		return nil, status.Error(codes.Unavailable, err.Error())
+	}
 	// A command that cannot be decoded would stop every master, so it must not reach the log.
 	err := q.m.check(r.GetCommand())
 	if errors.Is(err, fsm.ErrNotInForce) {

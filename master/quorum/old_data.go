@@ -22,10 +22,10 @@ var ErrOldData = errors.New("cluster data not upgraded")
 const fullRestart = "stop all masters and workers, back up the masters' data directories, and start them all with " +
 	"this version"
 
-var errOldMajority = fmt.Errorf("%w: most masters are down or older than 0.9.0; %s", ErrOldData, fullRestart)
+var errOldMajority = fmt.Errorf("%w: most masters are down or older than 0.10.0; %s", ErrOldData, fullRestart)
 
-// RaiseOldData saves a backup of a state that is older than fsm.LiveFormat, and raises it to that format. Only the
-// leader may call it.
+// RaiseOldData saves a backup of a state that is older than fsm.LiveFormat, and converts it to that format. Only
+// the leader may call it.
 //
 // A master that does not support the format stops at the raise, so a majority of the voters must support it. Unlike
 // FinishUpgrade, it does not need all members, because a dead one can be removed only afterwards.
@@ -37,7 +37,7 @@ func (m *Member) RaiseOldData(ctx context.Context) error {
 	if !m.majoritySupports(ctx, fsm.LiveFormat) {
 		return errOldMajority
 	}
-	path, err := m.cfg.SaveOldData(s)
+	path, err := m.cfg.Upgrader.SaveOldData(s)
 	if err != nil {
 		err = fmt.Errorf("%w: its backup could not be saved on master %s; free space in the data directory, or "+
 			"correct its permissions: %w", ErrOldData, m.cfg.ID, err)
@@ -45,11 +45,20 @@ func (m *Member) RaiseOldData(ctx context.Context) error {
 		return err
 	}
 	m.backupFailure.Store(nil)
-	if err := m.ProposeLocal(ctx, &fsm.RaiseFormat{To: fsm.LiveFormat}, nil); err != nil {
+	if err := m.cfg.Upgrader.Convert(ctx, path, m.commitConversion); err != nil {
 		return fmt.Errorf("raise the state format: %w", err)
 	}
 	m.log.Warn("data of an earlier release upgraded", "format", fsm.LiveFormat, "before", s.Format(), "backup", path)
 	return nil
+}
+
+// commitConversion commits a command while no other may be proposed.
+func (m *Member) commitConversion(ctx context.Context, c fsm.Command, attempt *fsm.Attempt) error {
+	if err := m.clock.Check(ctx); err != nil {
+		return err
+	}
+	answer, _, err := m.node.ApplyLocal(ctx, fsm.Request{Attempt: attempt}.Encode(c))
+	return decode(c, answer, err, nil)
 }
 
 func (m *Member) majoritySupports(ctx context.Context, format int) bool {
@@ -95,7 +104,7 @@ func (m *Member) OldDataProblem() error {
 	}
 	for _, g := range m.gossip.Masters() {
 		if int(g.Format) < fsm.LiveFormat && !g.Leaving && !m.foreign(g) {
-			return fmt.Errorf("%w: master %s is older than 0.9.0, from which no rolling upgrade is possible; %s",
+			return fmt.Errorf("%w: master %s is older than 0.10.0, from which no rolling upgrade is possible; %s",
 				ErrOldData, g.ID, fullRestart)
 		}
 	}
@@ -108,6 +117,6 @@ func (m *Member) OldDataProblem() error {
 	if s.ClusterID() == "" || m.node.LeaderID() == "" {
 		return nil
 	}
-	return fmt.Errorf("%w: it has state format %d, and this version needs %d; if the leader runs 0.9.0, run "+
+	return fmt.Errorf("%w: it has state format %d, and this version needs %d; if the leader runs 0.10.0, run "+
 		"clusterctl masters finish-upgrade, and otherwise see the leader's log", ErrOldData, s.Format(), fsm.LiveFormat)
 }

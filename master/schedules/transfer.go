@@ -9,7 +9,9 @@ import (
 	"github.com/firesteel/firesteel/fsm/history"
 	"github.com/firesteel/firesteel/internal/files/schedulefile"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/job/jobconf"
 	"github.com/firesteel/firesteel/master/quorum/replay"
+	"github.com/firesteel/firesteel/master/settings/pinning"
 	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"
@@ -27,6 +29,10 @@ func (a Server) TransferSchedule(ctx context.Context, r *clusterpb.TransferSched
 	command := &fsm.TransferSchedule{Key: sc.Key, Version: sc.Version, Owner: to.Owner, At: a.now()}
 	if _, taken := s.Schedule(to); taken && to != sc.Key {
 		return nil, status.Errorf(codes.AlreadyExists, "schedule %s exists: remove it first", to)
+	}
+	if pinning.AwaitsPins(s, a.Settings, sc) {
+		return nil, status.Errorf(codes.FailedPrecondition, "schedule not transferred: %s is from an earlier version, "+
+			"and would get other directories or tables; run clusterctl masters finish-upgrade first", sc.Key)
 	}
 	if command.Schedule, err = a.admitFor(ctx, s, sc, to); err != nil {
 		return nil, err
@@ -58,7 +64,7 @@ func (a Server) admitFor(ctx context.Context, s *fsm.State, sc *fsm.Schedule, to
 	}
 	former := *sc
 	if former.Catalog = a.currentCatalog(s, sc); former.Catalog == nil {
-		former.Catalog = lastCatalog(sc)
+		former.Catalog = jobconf.LastCatalog(sc)
 	}
 	in, err = a.admitInPlaceOf(ctx, s, schedulefile.Definition(sc.Key.Name, sc.Spec), &former)
 	if errors.Is(err, driverspec.ErrUnavailable) {
@@ -68,12 +74,4 @@ func (a Server) admitFor(ctx context.Context, s *fsm.State, sc *fsm.Schedule, to
 			"rejected with %q", to.Owner, driverspec.Explain(err))
 	}
 	return in, nil
-}
-
-// lastCatalog returns the catalog of a schedule's last driver, or else that of its definition.
-func lastCatalog(sc *fsm.Schedule) *fsm.FixedCatalog {
-	if n := len(sc.Drivers); n > 0 {
-		return &fsm.FixedCatalog{Name: sc.Drivers[n-1].Admission.Catalog}
-	}
-	return &fsm.FixedCatalog{Name: sc.Admission.Catalog}
 }

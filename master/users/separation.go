@@ -1,13 +1,12 @@
 package users
 
 import (
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/lib/shell"
+	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/auth"
 )
 
@@ -23,28 +22,33 @@ func CheckSubmitter(s *fsm.State, secrets auth.Settings, user string) error {
 		"others: run clusterctl users add %s", user, shell.Quote(user))
 }
 
-// CheckUpgrade returns the choices that an operator must make before users are kept apart, since each would take work
-// or files from someone. at is in milliseconds since the epoch.
-func CheckUpgrade(s *fsm.State, secrets auth.Settings, at int64) error {
+// UpgradeRefusals returns the choices that an operator must make to keep the users of an earlier release apart, since
+// each would take work or files from someone. at is in milliseconds since the epoch.
+func UpgradeRefusals(s *fsm.State, secrets auth.Settings, at int64) (refusals []*clusterpb.UpgradeItem) {
 	var submitters []string
 	for k := range s.Tokens() {
-		if k.Role == fsm.RoleSubmitter && k.Check(at) == nil {
+		if k.Role == fsm.RoleSubmitter && k.Check(at) == nil && CheckSubmitter(s, secrets, k.User) != nil {
 			submitters = append(submitters, k.User)
 		}
 	}
 	slices.Sort(submitters)
-	problems := []error{checkSharedAccounts(s, secrets)}
 	for _, user := range slices.Compact(submitters) {
-		if err := CheckSubmitter(s, secrets, user); err != nil {
-			problems = append(problems, fmt.Errorf("%w, or revoke the user's tokens", err))
-		}
+		refusals = append(refusals, &clusterpb.UpgradeItem{
+			Kind:    clusterpb.UpgradeItem_REFUSAL,
+			Subject: "user " + user,
+			Text: fmt.Sprintf("Submitter %s is not a managed user, and shares a Spark secret and a Unix account with "+
+				"others. Revoke the user's tokens, or add the user; that prints the chown for any saved files.", user),
+			Remedy: "clusterctl users add " + shell.Quote(user),
+		})
 	}
-	return errors.Join(problems...)
+	if changes, _ := s.Conversion(); len(changes) > 0 { // any other cluster has had the rule already
+		refusals = append(refusals, sharedAccountRefusals(s, secrets)...)
+	}
+	return refusals
 }
 
-// checkSharedAccounts returns an error if workers would serve only one of several users.
-func checkSharedAccounts(s *fsm.State, secrets auth.Settings) error {
-	const listed = 3
+// sharedAccountRefusals returns the workers that serve only one of several users.
+func sharedAccountRefusals(s *fsm.State, secrets auth.Settings) (refusals []*clusterpb.UpgradeItem) {
 	users := secrets.ListedUsers()
 	for u := range s.Users() {
 		if u.CanSubmit() {
@@ -54,18 +58,23 @@ func checkSharedAccounts(s *fsm.State, secrets auth.Settings) error {
 	if hasUnownedWork(s) {
 		users++
 	}
-	var workers []string
-	for w := range s.Workers() {
-		if w.CannotSeparateUsers() && len(workers) < listed {
-			workers = append(workers, w.ID+": "+w.IsolationProblem)
-		}
-	}
-	if users < 2 || len(workers) == 0 {
+	if users < 2 {
 		return nil
 	}
-	return fmt.Errorf("workers that cannot isolate users would serve only one of the %d users (%s): correct the "+
-		"cause, or let the users share their account with "+
-		"spark.firesteel.worker.isolateUsers=false", users, strings.Join(workers, "; "))
+	for w := range s.Workers() {
+		if !w.CannotSeparateUsers() || w.State == fsm.WorkerDead {
+			continue
+		}
+		refusals = append(refusals, &clusterpb.UpgradeItem{
+			Kind:    clusterpb.UpgradeItem_REFUSAL,
+			Subject: "worker " + w.ID,
+			Text: fmt.Sprintf("Worker %s cannot isolate users, and serves only one of the %d users: %s. Correct the "+
+				"cause, or let the users share its account: set spark.firesteel.worker.isolateUsers=false in its "+
+				"spark-defaults.conf, and reload it.", w.ID, users, w.IsolationProblem),
+			Remedy: "clusterctl worker reload " + shell.Quote(w.ID),
+		})
+	}
+	return refusals
 }
 
 // hasUnownedWork reports whether someone who is not a managed user, such as the first administrator, has live work or

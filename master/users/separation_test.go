@@ -2,7 +2,6 @@ package users
 
 import (
 	"crypto/sha256"
-	"fmt"
 	"strings"
 	"testing"
 
@@ -27,24 +26,30 @@ func TestUpgradeAsksBeforeItTakesWorkFromUsers(t *testing.T) {
 	}
 	want := func(text string) {
 		t.Helper()
-		if got := fmt.Sprint(CheckUpgrade(m.State(), auth.Settings{}, 2)); !strings.Contains(got, text) {
-			t.Errorf("CheckUpgrade = %s, want %s", got, text)
+		got := "none"
+		for _, r := range UpgradeRefusals(m.State(), auth.Settings{}, 2) {
+			got = r.GetText() + " " + r.GetRemedy()
+		}
+		if !strings.Contains(got, text) {
+			t.Errorf("last refusal = %s, want %s", got, text)
 		}
 	}
 	add("ana")
 	register("first", "the worker is not privileged")
-	want("<nil>")
+	want("none")
 	ofAdministrator := m.App(1)
-	want("would serve only one of the 2 users")
+	want("none") // the cluster has had the rule already
+	m.Do(&fsm.RecordReply{Attempt: *fsm.ConversionAttempt(fsm.UpgradeChange{Subject: "backup"}, 1)}, nil)
+	want("serves only one of the 2 users")
 	m.Finish(ofAdministrator, fsm.AppFinished)
-	want("<nil>")
+	want("none")
 	add("bob")
-	want("would serve only one of the 2 users (w1: the worker is not privileged)")
+	want("serves only one of the 2 users: the worker is not privileged")
 	register("second", fsm.IsolationTurnedOff)
-	want("<nil>")
+	want("none")
 
 	m.Do(&fsm.CreateToken{Token: tokenOf("old", "cy")}, nil)
-	want("run clusterctl users add cy")
+	want("clusterctl users add cy")
 	add("cy")
-	want("<nil>")
+	want("none")
 }

@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/machine"
+	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 )
 
@@ -41,6 +44,7 @@ func (m *Manager) Examine(ctx context.Context, workerID string, r *clusterpb.Exa
 	if s := session.state(); !r.GetDialOnly() {
 		request.StorageUsers, request.SeveralHosts = testUsers(s), severalHosts(s)
 	}
+	request.Owners = ownersOf(session.state(), r.GetOwners())
 	session.send(&clusterpb.MasterMessage{Message: &clusterpb.MasterMessage_Examine{Examine: request}})
 	select {
 	case report := <-answer:
@@ -53,4 +57,15 @@ func (m *Manager) Examine(ctx context.Context, workerID string, r *clusterpb.Exa
 	case <-ctx.Done():
 		return nil, fmt.Errorf("the worker does not respond: %w", ctx.Err())
 	}
+}
+
+// ownersOf returns the accounts and the directories of the managed users that a request names.
+func ownersOf(s *fsm.State, named []*clusterpb.StorageUser) (owners []*clusterpb.StorageUser) {
+	for _, name := range named {
+		if u, managed := s.User(name.GetName()); managed {
+			owners = append(owners, &clusterpb.StorageUser{Name: u.Name, Number: uint32(u.Number),
+				Dir: storage.UserDir(access.UniqueName(s, u.Name))})
+		}
+	}
+	return owners
 }

@@ -147,6 +147,7 @@ var methods = map[string]rule{
 	"Quorum/ListMasters":        {least: fsm.RoleViewer, workers: true, reads: true},
 	"Quorum/GetAutopilot":       viewers,
 	"Quorum/TransferLeadership": operators,
+	"Quorum/PlanUpgrade":        operators.reading(),
 	"Quorum/SetAutopilot":       administrators,
 	"Quorum/RemoveMaster":       administrators,
 	"Quorum/FinishUpgrade":      administrators,

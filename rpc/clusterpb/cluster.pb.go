@@ -208,6 +208,69 @@ func (ElectionStateReply_Memory) EnumDescriptor() ([]byte, []int) {
 	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{20, 0}
 }
 
+type UpgradeItem_Kind int32
+
+const (
+	UpgradeItem_KIND_UNSPECIFIED UpgradeItem_Kind = 0
+	// It prevents FinishUpgrade.
+	UpgradeItem_REFUSAL UpgradeItem_Kind = 1
+	// FinishUpgrade will write a value.
+	UpgradeItem_PENDING UpgradeItem_Kind = 2
+	// A value has been written.
+	UpgradeItem_WRITTEN UpgradeItem_Kind = 3
+	// A changed default concerns later work.
+	UpgradeItem_DEFAULT UpgradeItem_Kind = 4
+	// A user cannot use their directory.
+	UpgradeItem_DIRECTORY UpgradeItem_Kind = 5
+)
+
+// Enum value maps for UpgradeItem_Kind.
+var (
+	UpgradeItem_Kind_name = map[int32]string{
+		0: "KIND_UNSPECIFIED",
+		1: "REFUSAL",
+		2: "PENDING",
+		3: "WRITTEN",
+		4: "DEFAULT",
+		5: "DIRECTORY",
+	}
+	UpgradeItem_Kind_value = map[string]int32{
+		"KIND_UNSPECIFIED": 0,
+		"REFUSAL":          1,
+		"PENDING":          2,
+		"WRITTEN":          3,
+		"DEFAULT":          4,
+		"DIRECTORY":        5,
+	}
+)
+
+func (x UpgradeItem_Kind) Enum() *UpgradeItem_Kind {
+	p := new(UpgradeItem_Kind)
+	*p = x
+	return p
+}
+
+func (x UpgradeItem_Kind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (UpgradeItem_Kind) Descriptor() protoreflect.EnumDescriptor {
+	return file_rpc_clusterpb_cluster_proto_enumTypes[3].Descriptor()
+}
+
+func (UpgradeItem_Kind) Type() protoreflect.EnumType {
+	return &file_rpc_clusterpb_cluster_proto_enumTypes[3]
+}
+
+func (x UpgradeItem_Kind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use UpgradeItem_Kind.Descriptor instead.
+func (UpgradeItem_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{35, 0}
+}
+
 type ProposeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Command       []byte                 `protobuf:"bytes,1,opt,name=command,proto3" json:"command,omitempty"`
@@ -1962,7 +2025,7 @@ type FinishUpgradeReply struct {
 	// The format in force, and the one before this call.
 	Format int32 `protobuf:"varint,1,opt,name=format,proto3" json:"format,omitempty"`
 	Before int32 `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"`
-	// What this call has written into existing work, so that new defaults do not change it. One sentence each.
+	// All changes of the last upgrade, with their remedies, whichever call has finished it.
 	Notes         []string `protobuf:"bytes,3,rep,name=notes,proto3" json:"notes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2019,6 +2082,191 @@ func (x *FinishUpgradeReply) GetNotes() []string {
 	return nil
 }
 
+type PlanUpgradeRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Here  bool                   `protobuf:"varint,1,opt,name=here,proto3" json:"here,omitempty"`
+	// Omits all other items, and examines no host.
+	RefusalsOnly  bool `protobuf:"varint,2,opt,name=refusals_only,json=refusalsOnly,proto3" json:"refusals_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlanUpgradeRequest) Reset() {
+	*x = PlanUpgradeRequest{}
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlanUpgradeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlanUpgradeRequest) ProtoMessage() {}
+
+func (x *PlanUpgradeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlanUpgradeRequest.ProtoReflect.Descriptor instead.
+func (*PlanUpgradeRequest) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *PlanUpgradeRequest) GetHere() bool {
+	if x != nil {
+		return x.Here
+	}
+	return false
+}
+
+func (x *PlanUpgradeRequest) GetRefusalsOnly() bool {
+	if x != nil {
+		return x.RefusalsOnly
+	}
+	return false
+}
+
+type UpgradePlan struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The effective format, and the newest one that the responding master supports.
+	Format        int32          `protobuf:"varint,1,opt,name=format,proto3" json:"format,omitempty"`
+	NewestFormat  int32          `protobuf:"varint,2,opt,name=newest_format,json=newestFormat,proto3" json:"newest_format,omitempty"`
+	Items         []*UpgradeItem `protobuf:"bytes,3,rep,name=items,proto3" json:"items,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpgradePlan) Reset() {
+	*x = UpgradePlan{}
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpgradePlan) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpgradePlan) ProtoMessage() {}
+
+func (x *UpgradePlan) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpgradePlan.ProtoReflect.Descriptor instead.
+func (*UpgradePlan) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *UpgradePlan) GetFormat() int32 {
+	if x != nil {
+		return x.Format
+	}
+	return 0
+}
+
+func (x *UpgradePlan) GetNewestFormat() int32 {
+	if x != nil {
+		return x.NewestFormat
+	}
+	return 0
+}
+
+func (x *UpgradePlan) GetItems() []*UpgradeItem {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+// UpgradeItem is one line of an UpgradePlan.
+type UpgradeItem struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  UpgradeItem_Kind       `protobuf:"varint,1,opt,name=kind,proto3,enum=firesteel.cluster.v1.UpgradeItem_Kind" json:"kind,omitempty"`
+	// Such as "worker w1" or "schedule ana/etl".
+	Subject string `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
+	Text    string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	// A command.
+	Remedy        string `protobuf:"bytes,4,opt,name=remedy,proto3" json:"remedy,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpgradeItem) Reset() {
+	*x = UpgradeItem{}
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpgradeItem) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpgradeItem) ProtoMessage() {}
+
+func (x *UpgradeItem) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpgradeItem.ProtoReflect.Descriptor instead.
+func (*UpgradeItem) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *UpgradeItem) GetKind() UpgradeItem_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return UpgradeItem_KIND_UNSPECIFIED
+}
+
+func (x *UpgradeItem) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *UpgradeItem) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *UpgradeItem) GetRemedy() string {
+	if x != nil {
+		return x.Remedy
+	}
+	return ""
+}
+
 type ListMastersRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Answered here or with NotLeader, not by asking the leader.
@@ -2029,7 +2277,7 @@ type ListMastersRequest struct {
 
 func (x *ListMastersRequest) Reset() {
 	*x = ListMastersRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[33]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2041,7 +2289,7 @@ func (x *ListMastersRequest) String() string {
 func (*ListMastersRequest) ProtoMessage() {}
 
 func (x *ListMastersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[33]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2054,7 +2302,7 @@ func (x *ListMastersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMastersRequest.ProtoReflect.Descriptor instead.
 func (*ListMastersRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{33}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ListMastersRequest) GetHere() bool {
@@ -2094,7 +2342,7 @@ type ListMastersReply struct {
 
 func (x *ListMastersReply) Reset() {
 	*x = ListMastersReply{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[34]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2106,7 +2354,7 @@ func (x *ListMastersReply) String() string {
 func (*ListMastersReply) ProtoMessage() {}
 
 func (x *ListMastersReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[34]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2119,7 +2367,7 @@ func (x *ListMastersReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMastersReply.ProtoReflect.Descriptor instead.
 func (*ListMastersReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{34}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListMastersReply) GetClusterId() string {
@@ -2239,7 +2487,7 @@ type StoredFilesStatus struct {
 
 func (x *StoredFilesStatus) Reset() {
 	*x = StoredFilesStatus{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[35]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2251,7 +2499,7 @@ func (x *StoredFilesStatus) String() string {
 func (*StoredFilesStatus) ProtoMessage() {}
 
 func (x *StoredFilesStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[35]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2264,7 +2512,7 @@ func (x *StoredFilesStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredFilesStatus.ProtoReflect.Descriptor instead.
 func (*StoredFilesStatus) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{35}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *StoredFilesStatus) GetNeeded() int32 {
@@ -2324,7 +2572,7 @@ type FileShortage struct {
 
 func (x *FileShortage) Reset() {
 	*x = FileShortage{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[36]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2336,7 +2584,7 @@ func (x *FileShortage) String() string {
 func (*FileShortage) ProtoMessage() {}
 
 func (x *FileShortage) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[36]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2349,7 +2597,7 @@ func (x *FileShortage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileShortage.ProtoReflect.Descriptor instead.
 func (*FileShortage) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{36}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *FileShortage) GetWork() string {
@@ -2395,7 +2643,7 @@ type MasterFiles struct {
 
 func (x *MasterFiles) Reset() {
 	*x = MasterFiles{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[37]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2407,7 +2655,7 @@ func (x *MasterFiles) String() string {
 func (*MasterFiles) ProtoMessage() {}
 
 func (x *MasterFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[37]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2420,7 +2668,7 @@ func (x *MasterFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterFiles.ProtoReflect.Descriptor instead.
 func (*MasterFiles) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{37}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *MasterFiles) GetId() string {
@@ -2465,7 +2713,7 @@ type RefusedWorkers struct {
 
 func (x *RefusedWorkers) Reset() {
 	*x = RefusedWorkers{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[38]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2477,7 +2725,7 @@ func (x *RefusedWorkers) String() string {
 func (*RefusedWorkers) ProtoMessage() {}
 
 func (x *RefusedWorkers) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[38]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2490,7 +2738,7 @@ func (x *RefusedWorkers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedWorkers.ProtoReflect.Descriptor instead.
 func (*RefusedWorkers) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{38}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RefusedWorkers) GetCount() int32 {
@@ -2529,7 +2777,7 @@ type Outsider struct {
 
 func (x *Outsider) Reset() {
 	*x = Outsider{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[39]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2541,7 +2789,7 @@ func (x *Outsider) String() string {
 func (*Outsider) ProtoMessage() {}
 
 func (x *Outsider) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[39]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2554,7 +2802,7 @@ func (x *Outsider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outsider.ProtoReflect.Descriptor instead.
 func (*Outsider) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{39}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Outsider) GetId() string {
@@ -2607,7 +2855,7 @@ type MasterMember struct {
 
 func (x *MasterMember) Reset() {
 	*x = MasterMember{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[40]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2619,7 +2867,7 @@ func (x *MasterMember) String() string {
 func (*MasterMember) ProtoMessage() {}
 
 func (x *MasterMember) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[40]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2632,7 +2880,7 @@ func (x *MasterMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterMember.ProtoReflect.Descriptor instead.
 func (*MasterMember) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{40}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *MasterMember) GetId() string {
@@ -2724,7 +2972,7 @@ type RemoveMasterRequest struct {
 
 func (x *RemoveMasterRequest) Reset() {
 	*x = RemoveMasterRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[41]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2736,7 +2984,7 @@ func (x *RemoveMasterRequest) String() string {
 func (*RemoveMasterRequest) ProtoMessage() {}
 
 func (x *RemoveMasterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[41]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2749,7 +2997,7 @@ func (x *RemoveMasterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMasterRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMasterRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{41}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RemoveMasterRequest) GetId() string {
@@ -2781,7 +3029,7 @@ type RemoveMasterReply struct {
 
 func (x *RemoveMasterReply) Reset() {
 	*x = RemoveMasterReply{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[42]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2793,7 +3041,7 @@ func (x *RemoveMasterReply) String() string {
 func (*RemoveMasterReply) ProtoMessage() {}
 
 func (x *RemoveMasterReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[42]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2806,7 +3054,7 @@ func (x *RemoveMasterReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMasterReply.ProtoReflect.Descriptor instead.
 func (*RemoveMasterReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{42}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{45}
 }
 
 type TransferLeadershipRequest struct {
@@ -2820,7 +3068,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[43]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2832,7 +3080,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[43]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2845,7 +3093,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{43}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *TransferLeadershipRequest) GetId() string {
@@ -2871,7 +3119,7 @@ type TransferLeadershipReply struct {
 
 func (x *TransferLeadershipReply) Reset() {
 	*x = TransferLeadershipReply{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[44]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2883,7 +3131,7 @@ func (x *TransferLeadershipReply) String() string {
 func (*TransferLeadershipReply) ProtoMessage() {}
 
 func (x *TransferLeadershipReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[44]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2896,7 +3144,7 @@ func (x *TransferLeadershipReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipReply.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{44}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *TransferLeadershipReply) GetLeaderId() string {
@@ -2922,7 +3170,7 @@ type AutopilotSettings struct {
 
 func (x *AutopilotSettings) Reset() {
 	*x = AutopilotSettings{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[45]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2934,7 +3182,7 @@ func (x *AutopilotSettings) String() string {
 func (*AutopilotSettings) ProtoMessage() {}
 
 func (x *AutopilotSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[45]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2947,7 +3195,7 @@ func (x *AutopilotSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AutopilotSettings.ProtoReflect.Descriptor instead.
 func (*AutopilotSettings) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{45}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *AutopilotSettings) GetVoters() int32 {
@@ -2986,7 +3234,7 @@ type GetAutopilotRequest struct {
 
 func (x *GetAutopilotRequest) Reset() {
 	*x = GetAutopilotRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[46]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2998,7 +3246,7 @@ func (x *GetAutopilotRequest) String() string {
 func (*GetAutopilotRequest) ProtoMessage() {}
 
 func (x *GetAutopilotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[46]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3011,7 +3259,7 @@ func (x *GetAutopilotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAutopilotRequest.ProtoReflect.Descriptor instead.
 func (*GetAutopilotRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{46}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{49}
 }
 
 type SetAutopilotRequest struct {
@@ -3023,7 +3271,7 @@ type SetAutopilotRequest struct {
 
 func (x *SetAutopilotRequest) Reset() {
 	*x = SetAutopilotRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[47]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3035,7 +3283,7 @@ func (x *SetAutopilotRequest) String() string {
 func (*SetAutopilotRequest) ProtoMessage() {}
 
 func (x *SetAutopilotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[47]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3048,7 +3296,7 @@ func (x *SetAutopilotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAutopilotRequest.ProtoReflect.Descriptor instead.
 func (*SetAutopilotRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{47}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SetAutopilotRequest) GetSettings() *AutopilotSettings {
@@ -3067,7 +3315,7 @@ type AutopilotReply struct {
 
 func (x *AutopilotReply) Reset() {
 	*x = AutopilotReply{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[48]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3079,7 +3327,7 @@ func (x *AutopilotReply) String() string {
 func (*AutopilotReply) ProtoMessage() {}
 
 func (x *AutopilotReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[48]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3092,7 +3340,7 @@ func (x *AutopilotReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AutopilotReply.ProtoReflect.Descriptor instead.
 func (*AutopilotReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{48}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *AutopilotReply) GetSettings() *AutopilotSettings {
@@ -3114,7 +3362,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[49]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3126,7 +3374,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[49]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3139,7 +3387,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{49}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ReachRequest) GetWorkerIds() []string {
@@ -3165,7 +3413,7 @@ type ReachReply struct {
 
 func (x *ReachReply) Reset() {
 	*x = ReachReply{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[50]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3177,7 +3425,7 @@ func (x *ReachReply) String() string {
 func (*ReachReply) ProtoMessage() {}
 
 func (x *ReachReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[50]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3190,7 +3438,7 @@ func (x *ReachReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachReply.ProtoReflect.Descriptor instead.
 func (*ReachReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{50}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ReachReply) GetAnswering() []string {
@@ -3224,7 +3472,7 @@ type WorkerMessage struct {
 
 func (x *WorkerMessage) Reset() {
 	*x = WorkerMessage{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[51]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3236,7 +3484,7 @@ func (x *WorkerMessage) String() string {
 func (*WorkerMessage) ProtoMessage() {}
 
 func (x *WorkerMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[51]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3249,7 +3497,7 @@ func (x *WorkerMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerMessage.ProtoReflect.Descriptor instead.
 func (*WorkerMessage) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{51}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *WorkerMessage) GetMessage() isWorkerMessage_Message {
@@ -3543,7 +3791,7 @@ type Hello struct {
 
 func (x *Hello) Reset() {
 	*x = Hello{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[52]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3555,7 +3803,7 @@ func (x *Hello) String() string {
 func (*Hello) ProtoMessage() {}
 
 func (x *Hello) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[52]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3568,7 +3816,7 @@ func (x *Hello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hello.ProtoReflect.Descriptor instead.
 func (*Hello) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{52}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Hello) GetId() string {
@@ -3872,7 +4120,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[53]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3884,7 +4132,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[53]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3897,7 +4145,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{53}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *LogMark) GetClusterId() string {
@@ -3939,7 +4187,7 @@ type NoShuffleFiles struct {
 
 func (x *NoShuffleFiles) Reset() {
 	*x = NoShuffleFiles{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[54]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3951,7 +4199,7 @@ func (x *NoShuffleFiles) String() string {
 func (*NoShuffleFiles) ProtoMessage() {}
 
 func (x *NoShuffleFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[54]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3964,7 +4212,7 @@ func (x *NoShuffleFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoShuffleFiles.ProtoReflect.Descriptor instead.
 func (*NoShuffleFiles) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{54}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *NoShuffleFiles) GetAppId() string {
@@ -3984,7 +4232,7 @@ type SparkHome struct {
 
 func (x *SparkHome) Reset() {
 	*x = SparkHome{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[55]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3996,7 +4244,7 @@ func (x *SparkHome) String() string {
 func (*SparkHome) ProtoMessage() {}
 
 func (x *SparkHome) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[55]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4009,7 +4257,7 @@ func (x *SparkHome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SparkHome.ProtoReflect.Descriptor instead.
 func (*SparkHome) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{55}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SparkHome) GetVersion() string {
@@ -4035,7 +4283,7 @@ type Addresses struct {
 
 func (x *Addresses) Reset() {
 	*x = Addresses{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[56]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4047,7 +4295,7 @@ func (x *Addresses) String() string {
 func (*Addresses) ProtoMessage() {}
 
 func (x *Addresses) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[56]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4060,7 +4308,7 @@ func (x *Addresses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Addresses.ProtoReflect.Descriptor instead.
 func (*Addresses) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{56}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Addresses) GetAddresses() []string {
@@ -4097,7 +4345,7 @@ type ExecutorReport struct {
 
 func (x *ExecutorReport) Reset() {
 	*x = ExecutorReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[57]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4109,7 +4357,7 @@ func (x *ExecutorReport) String() string {
 func (*ExecutorReport) ProtoMessage() {}
 
 func (x *ExecutorReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[57]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4122,7 +4370,7 @@ func (x *ExecutorReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecutorReport.ProtoReflect.Descriptor instead.
 func (*ExecutorReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{57}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ExecutorReport) GetAppId() string {
@@ -4224,7 +4472,7 @@ type Installations struct {
 
 func (x *Installations) Reset() {
 	*x = Installations{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[58]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4236,7 +4484,7 @@ func (x *Installations) String() string {
 func (*Installations) ProtoMessage() {}
 
 func (x *Installations) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[58]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4249,7 +4497,7 @@ func (x *Installations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Installations.ProtoReflect.Descriptor instead.
 func (*Installations) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{58}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Installations) GetBuilds() []string {
@@ -4284,7 +4532,7 @@ type DiskPressure struct {
 
 func (x *DiskPressure) Reset() {
 	*x = DiskPressure{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[59]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4296,7 +4544,7 @@ func (x *DiskPressure) String() string {
 func (*DiskPressure) ProtoMessage() {}
 
 func (x *DiskPressure) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[59]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4309,7 +4557,7 @@ func (x *DiskPressure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskPressure.ProtoReflect.Descriptor instead.
 func (*DiskPressure) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{59}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *DiskPressure) GetReason() string {
@@ -4331,7 +4579,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[60]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4343,7 +4591,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[60]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4356,7 +4604,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{60}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Heartbeat) GetSequence() uint64 {
@@ -4382,7 +4630,7 @@ type Decommissioning struct {
 
 func (x *Decommissioning) Reset() {
 	*x = Decommissioning{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[61]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4394,7 +4642,7 @@ func (x *Decommissioning) String() string {
 func (*Decommissioning) ProtoMessage() {}
 
 func (x *Decommissioning) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[61]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4407,7 +4655,7 @@ func (x *Decommissioning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Decommissioning.ProtoReflect.Descriptor instead.
 func (*Decommissioning) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{61}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{64}
 }
 
 // DriverReport is the state of one run of a driver. A driver has a run for each time that it was placed, each with its
@@ -4456,7 +4704,7 @@ type DriverReport struct {
 
 func (x *DriverReport) Reset() {
 	*x = DriverReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[62]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4468,7 +4716,7 @@ func (x *DriverReport) String() string {
 func (*DriverReport) ProtoMessage() {}
 
 func (x *DriverReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[62]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4481,7 +4729,7 @@ func (x *DriverReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverReport.ProtoReflect.Descriptor instead.
 func (*DriverReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{62}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *DriverReport) GetRunId() string {
@@ -4627,7 +4875,7 @@ type Goodbye struct {
 
 func (x *Goodbye) Reset() {
 	*x = Goodbye{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[63]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4639,7 +4887,7 @@ func (x *Goodbye) String() string {
 func (*Goodbye) ProtoMessage() {}
 
 func (x *Goodbye) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[63]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4652,7 +4900,7 @@ func (x *Goodbye) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Goodbye.ProtoReflect.Descriptor instead.
 func (*Goodbye) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{63}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Goodbye) GetReason() string {
@@ -4692,7 +4940,7 @@ type MasterMessage struct {
 
 func (x *MasterMessage) Reset() {
 	*x = MasterMessage{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[64]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4704,7 +4952,7 @@ func (x *MasterMessage) String() string {
 func (*MasterMessage) ProtoMessage() {}
 
 func (x *MasterMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[64]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4717,7 +4965,7 @@ func (x *MasterMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterMessage.ProtoReflect.Descriptor instead.
 func (*MasterMessage) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{64}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *MasterMessage) GetTerm() uint64 {
@@ -4982,7 +5230,7 @@ type MasterList struct {
 
 func (x *MasterList) Reset() {
 	*x = MasterList{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[65]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4994,7 +5242,7 @@ func (x *MasterList) String() string {
 func (*MasterList) ProtoMessage() {}
 
 func (x *MasterList) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[65]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5007,7 +5255,7 @@ func (x *MasterList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterList.ProtoReflect.Descriptor instead.
 func (*MasterList) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{65}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *MasterList) GetMasters() []*MasterAddress {
@@ -5033,7 +5281,7 @@ type StoredSettings struct {
 
 func (x *StoredSettings) Reset() {
 	*x = StoredSettings{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[66]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5045,7 +5293,7 @@ func (x *StoredSettings) String() string {
 func (*StoredSettings) ProtoMessage() {}
 
 func (x *StoredSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[66]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5058,7 +5306,7 @@ func (x *StoredSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSettings.ProtoReflect.Descriptor instead.
 func (*StoredSettings) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{66}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *StoredSettings) GetValues() map[string]string {
@@ -5081,7 +5329,7 @@ type MasterAddress struct {
 
 func (x *MasterAddress) Reset() {
 	*x = MasterAddress{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[67]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5093,7 +5341,7 @@ func (x *MasterAddress) String() string {
 func (*MasterAddress) ProtoMessage() {}
 
 func (x *MasterAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[67]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5106,7 +5354,7 @@ func (x *MasterAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterAddress.ProtoReflect.Descriptor instead.
 func (*MasterAddress) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{67}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *MasterAddress) GetId() string {
@@ -5156,7 +5404,7 @@ type Welcome struct {
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[68]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5168,7 +5416,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[68]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5181,7 +5429,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{68}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Welcome) GetLeaderId() string {
@@ -5279,7 +5527,7 @@ type LaunchExecutor struct {
 
 func (x *LaunchExecutor) Reset() {
 	*x = LaunchExecutor{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[69]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5291,7 +5539,7 @@ func (x *LaunchExecutor) String() string {
 func (*LaunchExecutor) ProtoMessage() {}
 
 func (x *LaunchExecutor) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[69]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5304,7 +5552,7 @@ func (x *LaunchExecutor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LaunchExecutor.ProtoReflect.Descriptor instead.
 func (*LaunchExecutor) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{69}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *LaunchExecutor) GetAppId() string {
@@ -5456,7 +5704,7 @@ type NonHeapMemory struct {
 
 func (x *NonHeapMemory) Reset() {
 	*x = NonHeapMemory{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[70]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5468,7 +5716,7 @@ func (x *NonHeapMemory) String() string {
 func (*NonHeapMemory) ProtoMessage() {}
 
 func (x *NonHeapMemory) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[70]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5481,7 +5729,7 @@ func (x *NonHeapMemory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NonHeapMemory.ProtoReflect.Descriptor instead.
 func (*NonHeapMemory) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{70}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *NonHeapMemory) GetOffHeapMb() int32 {
@@ -5529,7 +5777,7 @@ type KillExecutor struct {
 
 func (x *KillExecutor) Reset() {
 	*x = KillExecutor{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[71]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5541,7 +5789,7 @@ func (x *KillExecutor) String() string {
 func (*KillExecutor) ProtoMessage() {}
 
 func (x *KillExecutor) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[71]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5554,7 +5802,7 @@ func (x *KillExecutor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillExecutor.ProtoReflect.Descriptor instead.
 func (*KillExecutor) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{71}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *KillExecutor) GetAppId() string {
@@ -5580,7 +5828,7 @@ type ApplicationFinished struct {
 
 func (x *ApplicationFinished) Reset() {
 	*x = ApplicationFinished{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[72]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5592,7 +5840,7 @@ func (x *ApplicationFinished) String() string {
 func (*ApplicationFinished) ProtoMessage() {}
 
 func (x *ApplicationFinished) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[72]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5605,7 +5853,7 @@ func (x *ApplicationFinished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplicationFinished.ProtoReflect.Descriptor instead.
 func (*ApplicationFinished) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{72}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ApplicationFinished) GetAppId() string {
@@ -5627,7 +5875,7 @@ type ExecutorAck struct {
 
 func (x *ExecutorAck) Reset() {
 	*x = ExecutorAck{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[73]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5639,7 +5887,7 @@ func (x *ExecutorAck) String() string {
 func (*ExecutorAck) ProtoMessage() {}
 
 func (x *ExecutorAck) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[73]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5652,7 +5900,7 @@ func (x *ExecutorAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecutorAck.ProtoReflect.Descriptor instead.
 func (*ExecutorAck) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{73}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ExecutorAck) GetAppId() string {
@@ -5684,7 +5932,7 @@ type DecommissionWorker struct {
 
 func (x *DecommissionWorker) Reset() {
 	*x = DecommissionWorker{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[74]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5696,7 +5944,7 @@ func (x *DecommissionWorker) String() string {
 func (*DecommissionWorker) ProtoMessage() {}
 
 func (x *DecommissionWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[74]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5709,7 +5957,7 @@ func (x *DecommissionWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionWorker.ProtoReflect.Descriptor instead.
 func (*DecommissionWorker) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{74}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{77}
 }
 
 // RecommissionWorker ends a decommission: the worker gets work again.
@@ -5721,7 +5969,7 @@ type RecommissionWorker struct {
 
 func (x *RecommissionWorker) Reset() {
 	*x = RecommissionWorker{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[75]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5733,7 +5981,7 @@ func (x *RecommissionWorker) String() string {
 func (*RecommissionWorker) ProtoMessage() {}
 
 func (x *RecommissionWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[75]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5746,7 +5994,7 @@ func (x *RecommissionWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecommissionWorker.ProtoReflect.Descriptor instead.
 func (*RecommissionWorker) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{75}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{78}
 }
 
 // LaunchDriver starts a run of a driver. A later attempt ends an earlier one before it starts.
@@ -5825,7 +6073,7 @@ type LaunchDriver struct {
 
 func (x *LaunchDriver) Reset() {
 	*x = LaunchDriver{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[76]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5837,7 +6085,7 @@ func (x *LaunchDriver) String() string {
 func (*LaunchDriver) ProtoMessage() {}
 
 func (x *LaunchDriver) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[76]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5850,7 +6098,7 @@ func (x *LaunchDriver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LaunchDriver.ProtoReflect.Descriptor instead.
 func (*LaunchDriver) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{76}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *LaunchDriver) GetDriverId() string {
@@ -6136,7 +6384,7 @@ type JobOutput struct {
 
 func (x *JobOutput) Reset() {
 	*x = JobOutput{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[77]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6148,7 +6396,7 @@ func (x *JobOutput) String() string {
 func (*JobOutput) ProtoMessage() {}
 
 func (x *JobOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[77]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6161,7 +6409,7 @@ func (x *JobOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobOutput.ProtoReflect.Descriptor instead.
 func (*JobOutput) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{77}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *JobOutput) GetDir() string {
@@ -6208,7 +6456,7 @@ type KillDriver struct {
 
 func (x *KillDriver) Reset() {
 	*x = KillDriver{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[78]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6220,7 +6468,7 @@ func (x *KillDriver) String() string {
 func (*KillDriver) ProtoMessage() {}
 
 func (x *KillDriver) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[78]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6233,7 +6481,7 @@ func (x *KillDriver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillDriver.ProtoReflect.Descriptor instead.
 func (*KillDriver) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{78}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *KillDriver) GetRunId() string {
@@ -6253,7 +6501,7 @@ type DriverAck struct {
 
 func (x *DriverAck) Reset() {
 	*x = DriverAck{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[79]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6265,7 +6513,7 @@ func (x *DriverAck) String() string {
 func (*DriverAck) ProtoMessage() {}
 
 func (x *DriverAck) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[79]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6278,7 +6526,7 @@ func (x *DriverAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverAck.ProtoReflect.Descriptor instead.
 func (*DriverAck) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{79}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *DriverAck) GetRunId() string {
@@ -6300,7 +6548,7 @@ type HeartbeatAck struct {
 
 func (x *HeartbeatAck) Reset() {
 	*x = HeartbeatAck{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[80]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6312,7 +6560,7 @@ func (x *HeartbeatAck) String() string {
 func (*HeartbeatAck) ProtoMessage() {}
 
 func (x *HeartbeatAck) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[80]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6325,7 +6573,7 @@ func (x *HeartbeatAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatAck.ProtoReflect.Descriptor instead.
 func (*HeartbeatAck) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{80}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *HeartbeatAck) GetSequence() uint64 {
@@ -6358,13 +6606,16 @@ type ExamineMachine struct {
 	// If set, the time within which the process at each address must react to the connection. Without it, a
 	// connection that the kernel accepts for a hung process counts as a success.
 	ResponseTimeoutMs uint32 `protobuf:"varint,60,opt,name=response_timeout_ms,json=responseTimeoutMs,proto3" json:"response_timeout_ms,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Managed users whose directories in the storage a worker checks, for MachineReport.foreign_dirs. Only the names
+	// count; the leader sets the other fields.
+	Owners        []*StorageUser `protobuf:"bytes,600,rep,name=owners,proto3" json:"owners,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ExamineMachine) Reset() {
 	*x = ExamineMachine{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[81]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6376,7 +6627,7 @@ func (x *ExamineMachine) String() string {
 func (*ExamineMachine) ProtoMessage() {}
 
 func (x *ExamineMachine) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[81]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6389,7 +6640,7 @@ func (x *ExamineMachine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExamineMachine.ProtoReflect.Descriptor instead.
 func (*ExamineMachine) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{81}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ExamineMachine) GetId() uint64 {
@@ -6441,6 +6692,13 @@ func (x *ExamineMachine) GetResponseTimeoutMs() uint32 {
 	return 0
 }
 
+func (x *ExamineMachine) GetOwners() []*StorageUser {
+	if x != nil {
+		return x.Owners
+	}
+	return nil
+}
+
 // MachineReport is what a machine has that Spark and Firesteel need. A problem is empty where there is none.
 type MachineReport struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -6485,7 +6743,9 @@ type MachineReport struct {
 	// Unset if the storage directory was not measured, or if no write was tried.
 	StorageUsage  *StorageUsage  `protobuf:"bytes,200,opt,name=storage_usage,json=storageUsage,proto3" json:"storage_usage,omitempty"`
 	StorageWrites *StorageWrites `protobuf:"bytes,201,opt,name=storage_writes,json=storageWrites,proto3" json:"storage_writes,omitempty"`
-	Libraries     *LibraryReport `protobuf:"bytes,90,opt,name=libraries,proto3" json:"libraries,omitempty"`
+	// Unset without ExamineMachine.owners.
+	ForeignDirs *ForeignDirs   `protobuf:"bytes,600,opt,name=foreign_dirs,json=foreignDirs,proto3" json:"foreign_dirs,omitempty"`
+	Libraries   *LibraryReport `protobuf:"bytes,90,opt,name=libraries,proto3" json:"libraries,omitempty"`
 	// Unset for masters, for workers of 0.9.0, and if the worker's supervisor does not respond.
 	OlderProcesses *OlderProcesses `protobuf:"bytes,210,opt,name=older_processes,json=olderProcesses,proto3" json:"older_processes,omitempty"`
 	unknownFields  protoimpl.UnknownFields
@@ -6494,7 +6754,7 @@ type MachineReport struct {
 
 func (x *MachineReport) Reset() {
 	*x = MachineReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[82]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6506,7 +6766,7 @@ func (x *MachineReport) String() string {
 func (*MachineReport) ProtoMessage() {}
 
 func (x *MachineReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[82]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6519,7 +6779,7 @@ func (x *MachineReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MachineReport.ProtoReflect.Descriptor instead.
 func (*MachineReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{82}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *MachineReport) GetId() uint64 {
@@ -6718,6 +6978,13 @@ func (x *MachineReport) GetStorageWrites() *StorageWrites {
 	return nil
 }
 
+func (x *MachineReport) GetForeignDirs() *ForeignDirs {
+	if x != nil {
+		return x.ForeignDirs
+	}
+	return nil
+}
+
 func (x *MachineReport) GetLibraries() *LibraryReport {
 	if x != nil {
 		return x.Libraries
@@ -6743,7 +7010,7 @@ type OlderProcesses struct {
 
 func (x *OlderProcesses) Reset() {
 	*x = OlderProcesses{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[83]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6755,7 +7022,7 @@ func (x *OlderProcesses) String() string {
 func (*OlderProcesses) ProtoMessage() {}
 
 func (x *OlderProcesses) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[83]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6768,7 +7035,7 @@ func (x *OlderProcesses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OlderProcesses.ProtoReflect.Descriptor instead.
 func (*OlderProcesses) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{83}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *OlderProcesses) GetSupervisor() bool {
@@ -6797,7 +7064,7 @@ type OlderDriver struct {
 
 func (x *OlderDriver) Reset() {
 	*x = OlderDriver{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[84]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6809,7 +7076,7 @@ func (x *OlderDriver) String() string {
 func (*OlderDriver) ProtoMessage() {}
 
 func (x *OlderDriver) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[84]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6822,7 +7089,7 @@ func (x *OlderDriver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OlderDriver.ProtoReflect.Descriptor instead.
 func (*OlderDriver) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{84}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *OlderDriver) GetId() string {
@@ -6855,7 +7122,7 @@ type LibraryReport struct {
 
 func (x *LibraryReport) Reset() {
 	*x = LibraryReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[85]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6867,7 +7134,7 @@ func (x *LibraryReport) String() string {
 func (*LibraryReport) ProtoMessage() {}
 
 func (x *LibraryReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[85]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6880,7 +7147,7 @@ func (x *LibraryReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LibraryReport.ProtoReflect.Descriptor instead.
 func (*LibraryReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{85}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *LibraryReport) GetHomes() []*HomeLibraries {
@@ -6927,7 +7194,7 @@ type HomeLibraries struct {
 
 func (x *HomeLibraries) Reset() {
 	*x = HomeLibraries{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[86]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6939,7 +7206,7 @@ func (x *HomeLibraries) String() string {
 func (*HomeLibraries) ProtoMessage() {}
 
 func (x *HomeLibraries) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[86]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6952,7 +7219,7 @@ func (x *HomeLibraries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeLibraries.ProtoReflect.Descriptor instead.
 func (*HomeLibraries) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{86}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *HomeLibraries) GetSpark() *InstalledSpark {
@@ -6998,7 +7265,7 @@ type PortConnections struct {
 
 func (x *PortConnections) Reset() {
 	*x = PortConnections{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[87]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7010,7 +7277,7 @@ func (x *PortConnections) String() string {
 func (*PortConnections) ProtoMessage() {}
 
 func (x *PortConnections) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[87]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7023,7 +7290,7 @@ func (x *PortConnections) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortConnections.ProtoReflect.Descriptor instead.
 func (*PortConnections) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{87}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *PortConnections) GetPort() string {
@@ -7072,7 +7339,7 @@ type StorageReport struct {
 
 func (x *StorageReport) Reset() {
 	*x = StorageReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[88]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7084,7 +7351,7 @@ func (x *StorageReport) String() string {
 func (*StorageReport) ProtoMessage() {}
 
 func (x *StorageReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[88]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7097,7 +7364,7 @@ func (x *StorageReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StorageReport.ProtoReflect.Descriptor instead.
 func (*StorageReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{88}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *StorageReport) GetDir() string {
@@ -7149,7 +7416,7 @@ type Protection struct {
 
 func (x *Protection) Reset() {
 	*x = Protection{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[89]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7161,7 +7428,7 @@ func (x *Protection) String() string {
 func (*Protection) ProtoMessage() {}
 
 func (x *Protection) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[89]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7174,7 +7441,7 @@ func (x *Protection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Protection.ProtoReflect.Descriptor instead.
 func (*Protection) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{89}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Protection) GetName() string {
@@ -7217,7 +7484,7 @@ type ClassDataArchive struct {
 
 func (x *ClassDataArchive) Reset() {
 	*x = ClassDataArchive{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[90]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7229,7 +7496,7 @@ func (x *ClassDataArchive) String() string {
 func (*ClassDataArchive) ProtoMessage() {}
 
 func (x *ClassDataArchive) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[90]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7242,7 +7509,7 @@ func (x *ClassDataArchive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClassDataArchive.ProtoReflect.Descriptor instead.
 func (*ClassDataArchive) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{90}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *ClassDataArchive) GetSparkVersion() string {
@@ -7302,7 +7569,7 @@ type InstalledSpark struct {
 
 func (x *InstalledSpark) Reset() {
 	*x = InstalledSpark{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[91]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7314,7 +7581,7 @@ func (x *InstalledSpark) String() string {
 func (*InstalledSpark) ProtoMessage() {}
 
 func (x *InstalledSpark) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[91]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7327,7 +7594,7 @@ func (x *InstalledSpark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstalledSpark.ProtoReflect.Descriptor instead.
 func (*InstalledSpark) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{91}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *InstalledSpark) GetVersion() string {
@@ -7376,7 +7643,7 @@ type Disk struct {
 
 func (x *Disk) Reset() {
 	*x = Disk{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[92]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7388,7 +7655,7 @@ func (x *Disk) String() string {
 func (*Disk) ProtoMessage() {}
 
 func (x *Disk) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[92]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7401,7 +7668,7 @@ func (x *Disk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Disk.ProtoReflect.Descriptor instead.
 func (*Disk) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{92}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *Disk) GetPurpose() string {
@@ -7466,7 +7733,7 @@ type Program struct {
 
 func (x *Program) Reset() {
 	*x = Program{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[93]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7478,7 +7745,7 @@ func (x *Program) String() string {
 func (*Program) ProtoMessage() {}
 
 func (x *Program) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[93]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7491,7 +7758,7 @@ func (x *Program) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Program.ProtoReflect.Descriptor instead.
 func (*Program) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{93}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *Program) GetPath() string {
@@ -7538,7 +7805,7 @@ type Dialed struct {
 
 func (x *Dialed) Reset() {
 	*x = Dialed{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[94]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7550,7 +7817,7 @@ func (x *Dialed) String() string {
 func (*Dialed) ProtoMessage() {}
 
 func (x *Dialed) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[94]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7563,7 +7830,7 @@ func (x *Dialed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dialed.ProtoReflect.Descriptor instead.
 func (*Dialed) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{94}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *Dialed) GetAddress() string {
@@ -7730,7 +7997,26 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x12FinishUpgradeReply\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\x05R\x06format\x12\x16\n" +
 	"\x06before\x18\x02 \x01(\x05R\x06before\x12\x14\n" +
-	"\x05notes\x18\x03 \x03(\tR\x05notes\"(\n" +
+	"\x05notes\x18\x03 \x03(\tR\x05notes\"M\n" +
+	"\x12PlanUpgradeRequest\x12\x12\n" +
+	"\x04here\x18\x01 \x01(\bR\x04here\x12#\n" +
+	"\rrefusals_only\x18\x02 \x01(\bR\frefusalsOnly\"\x83\x01\n" +
+	"\vUpgradePlan\x12\x16\n" +
+	"\x06format\x18\x01 \x01(\x05R\x06format\x12#\n" +
+	"\rnewest_format\x18\x02 \x01(\x05R\fnewestFormat\x127\n" +
+	"\x05items\x18\x03 \x03(\v2!.firesteel.cluster.v1.UpgradeItemR\x05items\"\xf0\x01\n" +
+	"\vUpgradeItem\x12:\n" +
+	"\x04kind\x18\x01 \x01(\x0e2&.firesteel.cluster.v1.UpgradeItem.KindR\x04kind\x12\x18\n" +
+	"\asubject\x18\x02 \x01(\tR\asubject\x12\x12\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\x12\x16\n" +
+	"\x06remedy\x18\x04 \x01(\tR\x06remedy\"_\n" +
+	"\x04Kind\x12\x14\n" +
+	"\x10KIND_UNSPECIFIED\x10\x00\x12\v\n" +
+	"\aREFUSAL\x10\x01\x12\v\n" +
+	"\aPENDING\x10\x02\x12\v\n" +
+	"\aWRITTEN\x10\x03\x12\v\n" +
+	"\aDEFAULT\x10\x04\x12\r\n" +
+	"\tDIRECTORY\x10\x05\"(\n" +
 	"\x12ListMastersRequest\x12\x12\n" +
 	"\x04here\x18\x01 \x01(\bR\x04here\"\xdc\x04\n" +
 	"\x10ListMastersReply\x12\x1d\n" +
@@ -8108,7 +8394,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\"M\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12!\n" +
-	"\fheartbeat_ms\x18\x02 \x01(\rR\vheartbeatMs\"\x97\x02\n" +
+	"\fheartbeat_ms\x18\x02 \x01(\rR\vheartbeatMs\"\xd3\x02\n" +
 	"\x0eExamineMachine\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04dial\x18\x02 \x03(\tR\x04dial\x12\x1b\n" +
@@ -8116,8 +8402,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x0fmeasure_storage\x18\x04 \x01(\bR\x0emeasureStorage\x12F\n" +
 	"\rstorage_users\x18\x05 \x03(\v2!.firesteel.cluster.v1.StorageUserR\fstorageUsers\x12#\n" +
 	"\rseveral_hosts\x18\x06 \x01(\bR\fseveralHosts\x12.\n" +
-	"\x13response_timeout_ms\x18< \x01(\rR\x11responseTimeoutMs\"\xf8\n" +
-	"\n" +
+	"\x13response_timeout_ms\x18< \x01(\rR\x11responseTimeoutMs\x12:\n" +
+	"\x06owners\x18\xd8\x04 \x03(\v2!.firesteel.cluster.v1.StorageUserR\x06owners\"\xbf\v\n" +
 	"\rMachineReport\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1a\n" +
 	"\bhostname\x18\x02 \x01(\tR\bhostname\x12\x19\n" +
@@ -8149,7 +8435,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x05ports\x183 \x03(\v2%.firesteel.cluster.v1.PortConnectionsR\x05ports\x12\"\n" +
 	"\fshared_derby\x18\xc3\x01 \x01(\tR\vsharedDerby\x12H\n" +
 	"\rstorage_usage\x18\xc8\x01 \x01(\v2\".firesteel.cluster.v1.StorageUsageR\fstorageUsage\x12K\n" +
-	"\x0estorage_writes\x18\xc9\x01 \x01(\v2#.firesteel.cluster.v1.StorageWritesR\rstorageWrites\x12A\n" +
+	"\x0estorage_writes\x18\xc9\x01 \x01(\v2#.firesteel.cluster.v1.StorageWritesR\rstorageWrites\x12E\n" +
+	"\fforeign_dirs\x18\xd8\x04 \x01(\v2!.firesteel.cluster.v1.ForeignDirsR\vforeignDirs\x12A\n" +
 	"\tlibraries\x18Z \x01(\v2#.firesteel.cluster.v1.LibraryReportR\tlibraries\x12N\n" +
 	"\x0folder_processes\x18\xd2\x01 \x01(\v2$.firesteel.cluster.v1.OlderProcessesR\x0eolderProcesses\"m\n" +
 	"\x0eOlderProcesses\x12\x1e\n" +
@@ -8242,7 +8529,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x12DRIVER_STATE_ERROR\x10\b2\xae\x01\n" +
 	"\x05Peers\x12M\n" +
 	"\x05Relay\x12\".firesteel.cluster.v1.RelayRequest\x1a .firesteel.cluster.v1.RelayReply\x12V\n" +
-	"\bPeerGone\x12%.firesteel.cluster.v1.PeerGoneRequest\x1a#.firesteel.cluster.v1.PeerGoneReply2\xb4\f\n" +
+	"\bPeerGone\x12%.firesteel.cluster.v1.PeerGoneRequest\x1a#.firesteel.cluster.v1.PeerGoneReply2\x90\r\n" +
 	"\x06Quorum\x12S\n" +
 	"\aPropose\x12$.firesteel.cluster.v1.ProposeRequest\x1a\".firesteel.cluster.v1.ProposeReply\x12Y\n" +
 	"\tReadIndex\x12&.firesteel.cluster.v1.ReadIndexRequest\x1a$.firesteel.cluster.v1.ReadIndexReply\x12S\n" +
@@ -8261,7 +8548,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\fGetAutopilot\x12).firesteel.cluster.v1.GetAutopilotRequest\x1a$.firesteel.cluster.v1.AutopilotReply\x12_\n" +
 	"\fSetAutopilot\x12).firesteel.cluster.v1.SetAutopilotRequest\x1a$.firesteel.cluster.v1.AutopilotReply\x12S\n" +
 	"\aVersion\x12$.firesteel.cluster.v1.VersionRequest\x1a\".firesteel.cluster.v1.VersionReply\x12e\n" +
-	"\rFinishUpgrade\x12*.firesteel.cluster.v1.FinishUpgradeRequest\x1a(.firesteel.cluster.v1.FinishUpgradeReply2]\n" +
+	"\rFinishUpgrade\x12*.firesteel.cluster.v1.FinishUpgradeRequest\x1a(.firesteel.cluster.v1.FinishUpgradeReply\x12Z\n" +
+	"\vPlanUpgrade\x12(.firesteel.cluster.v1.PlanUpgradeRequest\x1a!.firesteel.cluster.v1.UpgradePlan2]\n" +
 	"\fReachability\x12M\n" +
 	"\x05Reach\x12\".firesteel.cluster.v1.ReachRequest\x1a .firesteel.cluster.v1.ReachReply2b\n" +
 	"\aWorkers\x12W\n" +
@@ -8279,264 +8567,275 @@ func file_rpc_clusterpb_cluster_proto_rawDescGZIP() []byte {
 	return file_rpc_clusterpb_cluster_proto_rawDescData
 }
 
-var file_rpc_clusterpb_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_rpc_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 102)
+var file_rpc_clusterpb_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_rpc_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 105)
 var file_rpc_clusterpb_cluster_proto_goTypes = []any{
 	(ExecutorState)(0),                // 0: firesteel.cluster.v1.ExecutorState
 	(DriverState)(0),                  // 1: firesteel.cluster.v1.DriverState
 	(ElectionStateReply_Memory)(0),    // 2: firesteel.cluster.v1.ElectionStateReply.Memory
-	(*ProposeRequest)(nil),            // 3: firesteel.cluster.v1.ProposeRequest
-	(*ProposeReply)(nil),              // 4: firesteel.cluster.v1.ProposeReply
-	(*ReadIndexRequest)(nil),          // 5: firesteel.cluster.v1.ReadIndexRequest
-	(*ReadIndexReply)(nil),            // 6: firesteel.cluster.v1.ReadIndexReply
-	(*Server)(nil),                    // 7: firesteel.cluster.v1.Server
-	(*PromiseRequest)(nil),            // 8: firesteel.cluster.v1.PromiseRequest
-	(*PromiseReply)(nil),              // 9: firesteel.cluster.v1.PromiseReply
-	(*SparkAddress)(nil),              // 10: firesteel.cluster.v1.SparkAddress
-	(*RelayRequest)(nil),              // 11: firesteel.cluster.v1.RelayRequest
-	(*RelayReply)(nil),                // 12: firesteel.cluster.v1.RelayReply
-	(*PeerGoneRequest)(nil),           // 13: firesteel.cluster.v1.PeerGoneRequest
-	(*PeerGoneReply)(nil),             // 14: firesteel.cluster.v1.PeerGoneReply
-	(*NotLeader)(nil),                 // 15: firesteel.cluster.v1.NotLeader
-	(*MembershipRequest)(nil),         // 16: firesteel.cluster.v1.MembershipRequest
-	(*MembershipReply)(nil),           // 17: firesteel.cluster.v1.MembershipReply
-	(*PositionRequest)(nil),           // 18: firesteel.cluster.v1.PositionRequest
-	(*MemberProgress)(nil),            // 19: firesteel.cluster.v1.MemberProgress
-	(*ProgressRequest)(nil),           // 20: firesteel.cluster.v1.ProgressRequest
-	(*ProgressReply)(nil),             // 21: firesteel.cluster.v1.ProgressReply
-	(*ElectionStateRequest)(nil),      // 22: firesteel.cluster.v1.ElectionStateRequest
-	(*ElectionStateReply)(nil),        // 23: firesteel.cluster.v1.ElectionStateReply
-	(*ElectionMember)(nil),            // 24: firesteel.cluster.v1.ElectionMember
-	(*PositionReply)(nil),             // 25: firesteel.cluster.v1.PositionReply
-	(*DigestRequest)(nil),             // 26: firesteel.cluster.v1.DigestRequest
-	(*DigestReply)(nil),               // 27: firesteel.cluster.v1.DigestReply
-	(*DiscardRequest)(nil),            // 28: firesteel.cluster.v1.DiscardRequest
-	(*DiscardReply)(nil),              // 29: firesteel.cluster.v1.DiscardReply
-	(*InviteRequest)(nil),             // 30: firesteel.cluster.v1.InviteRequest
-	(*InviteReply)(nil),               // 31: firesteel.cluster.v1.InviteReply
-	(*VersionRequest)(nil),            // 32: firesteel.cluster.v1.VersionRequest
-	(*VersionReply)(nil),              // 33: firesteel.cluster.v1.VersionReply
-	(*FinishUpgradeRequest)(nil),      // 34: firesteel.cluster.v1.FinishUpgradeRequest
-	(*FinishUpgradeReply)(nil),        // 35: firesteel.cluster.v1.FinishUpgradeReply
-	(*ListMastersRequest)(nil),        // 36: firesteel.cluster.v1.ListMastersRequest
-	(*ListMastersReply)(nil),          // 37: firesteel.cluster.v1.ListMastersReply
-	(*StoredFilesStatus)(nil),         // 38: firesteel.cluster.v1.StoredFilesStatus
-	(*FileShortage)(nil),              // 39: firesteel.cluster.v1.FileShortage
-	(*MasterFiles)(nil),               // 40: firesteel.cluster.v1.MasterFiles
-	(*RefusedWorkers)(nil),            // 41: firesteel.cluster.v1.RefusedWorkers
-	(*Outsider)(nil),                  // 42: firesteel.cluster.v1.Outsider
-	(*MasterMember)(nil),              // 43: firesteel.cluster.v1.MasterMember
-	(*RemoveMasterRequest)(nil),       // 44: firesteel.cluster.v1.RemoveMasterRequest
-	(*RemoveMasterReply)(nil),         // 45: firesteel.cluster.v1.RemoveMasterReply
-	(*TransferLeadershipRequest)(nil), // 46: firesteel.cluster.v1.TransferLeadershipRequest
-	(*TransferLeadershipReply)(nil),   // 47: firesteel.cluster.v1.TransferLeadershipReply
-	(*AutopilotSettings)(nil),         // 48: firesteel.cluster.v1.AutopilotSettings
-	(*GetAutopilotRequest)(nil),       // 49: firesteel.cluster.v1.GetAutopilotRequest
-	(*SetAutopilotRequest)(nil),       // 50: firesteel.cluster.v1.SetAutopilotRequest
-	(*AutopilotReply)(nil),            // 51: firesteel.cluster.v1.AutopilotReply
-	(*ReachRequest)(nil),              // 52: firesteel.cluster.v1.ReachRequest
-	(*ReachReply)(nil),                // 53: firesteel.cluster.v1.ReachReply
-	(*WorkerMessage)(nil),             // 54: firesteel.cluster.v1.WorkerMessage
-	(*Hello)(nil),                     // 55: firesteel.cluster.v1.Hello
-	(*LogMark)(nil),                   // 56: firesteel.cluster.v1.LogMark
-	(*NoShuffleFiles)(nil),            // 57: firesteel.cluster.v1.NoShuffleFiles
-	(*SparkHome)(nil),                 // 58: firesteel.cluster.v1.SparkHome
-	(*Addresses)(nil),                 // 59: firesteel.cluster.v1.Addresses
-	(*ExecutorReport)(nil),            // 60: firesteel.cluster.v1.ExecutorReport
-	(*Installations)(nil),             // 61: firesteel.cluster.v1.Installations
-	(*DiskPressure)(nil),              // 62: firesteel.cluster.v1.DiskPressure
-	(*Heartbeat)(nil),                 // 63: firesteel.cluster.v1.Heartbeat
-	(*Decommissioning)(nil),           // 64: firesteel.cluster.v1.Decommissioning
-	(*DriverReport)(nil),              // 65: firesteel.cluster.v1.DriverReport
-	(*Goodbye)(nil),                   // 66: firesteel.cluster.v1.Goodbye
-	(*MasterMessage)(nil),             // 67: firesteel.cluster.v1.MasterMessage
-	(*MasterList)(nil),                // 68: firesteel.cluster.v1.MasterList
-	(*StoredSettings)(nil),            // 69: firesteel.cluster.v1.StoredSettings
-	(*MasterAddress)(nil),             // 70: firesteel.cluster.v1.MasterAddress
-	(*Welcome)(nil),                   // 71: firesteel.cluster.v1.Welcome
-	(*LaunchExecutor)(nil),            // 72: firesteel.cluster.v1.LaunchExecutor
-	(*NonHeapMemory)(nil),             // 73: firesteel.cluster.v1.NonHeapMemory
-	(*KillExecutor)(nil),              // 74: firesteel.cluster.v1.KillExecutor
-	(*ApplicationFinished)(nil),       // 75: firesteel.cluster.v1.ApplicationFinished
-	(*ExecutorAck)(nil),               // 76: firesteel.cluster.v1.ExecutorAck
-	(*DecommissionWorker)(nil),        // 77: firesteel.cluster.v1.DecommissionWorker
-	(*RecommissionWorker)(nil),        // 78: firesteel.cluster.v1.RecommissionWorker
-	(*LaunchDriver)(nil),              // 79: firesteel.cluster.v1.LaunchDriver
-	(*JobOutput)(nil),                 // 80: firesteel.cluster.v1.JobOutput
-	(*KillDriver)(nil),                // 81: firesteel.cluster.v1.KillDriver
-	(*DriverAck)(nil),                 // 82: firesteel.cluster.v1.DriverAck
-	(*HeartbeatAck)(nil),              // 83: firesteel.cluster.v1.HeartbeatAck
-	(*ExamineMachine)(nil),            // 84: firesteel.cluster.v1.ExamineMachine
-	(*MachineReport)(nil),             // 85: firesteel.cluster.v1.MachineReport
-	(*OlderProcesses)(nil),            // 86: firesteel.cluster.v1.OlderProcesses
-	(*OlderDriver)(nil),               // 87: firesteel.cluster.v1.OlderDriver
-	(*LibraryReport)(nil),             // 88: firesteel.cluster.v1.LibraryReport
-	(*HomeLibraries)(nil),             // 89: firesteel.cluster.v1.HomeLibraries
-	(*PortConnections)(nil),           // 90: firesteel.cluster.v1.PortConnections
-	(*StorageReport)(nil),             // 91: firesteel.cluster.v1.StorageReport
-	(*Protection)(nil),                // 92: firesteel.cluster.v1.Protection
-	(*ClassDataArchive)(nil),          // 93: firesteel.cluster.v1.ClassDataArchive
-	(*InstalledSpark)(nil),            // 94: firesteel.cluster.v1.InstalledSpark
-	(*Disk)(nil),                      // 95: firesteel.cluster.v1.Disk
-	(*Program)(nil),                   // 96: firesteel.cluster.v1.Program
-	(*Dialed)(nil),                    // 97: firesteel.cluster.v1.Dialed
-	nil,                               // 98: firesteel.cluster.v1.Hello.ResourcesEntry
-	nil,                               // 99: firesteel.cluster.v1.StoredSettings.ValuesEntry
-	nil,                               // 100: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
-	nil,                               // 101: firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
-	nil,                               // 102: firesteel.cluster.v1.LaunchDriver.ResourcesEntry
-	nil,                               // 103: firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
-	nil,                               // 104: firesteel.cluster.v1.HomeLibraries.VersionsEntry
-	(*Restarting)(nil),                // 105: firesteel.cluster.v1.Restarting
-	(*ReloadRefused)(nil),             // 106: firesteel.cluster.v1.ReloadRefused
-	(*StorageReply)(nil),              // 107: firesteel.cluster.v1.StorageReply
-	(*Agent)(nil),                     // 108: firesteel.cluster.v1.Agent
-	(*WorkerUsage)(nil),               // 109: firesteel.cluster.v1.WorkerUsage
-	(*ReloadAgent)(nil),               // 110: firesteel.cluster.v1.ReloadAgent
-	(*StorageCommand)(nil),            // 111: firesteel.cluster.v1.StorageCommand
-	(*TeamCatalog)(nil),               // 112: firesteel.cluster.v1.TeamCatalog
-	(*StorageUser)(nil),               // 113: firesteel.cluster.v1.StorageUser
-	(*StorageUsage)(nil),              // 114: firesteel.cluster.v1.StorageUsage
-	(*StorageWrites)(nil),             // 115: firesteel.cluster.v1.StorageWrites
+	(UpgradeItem_Kind)(0),             // 3: firesteel.cluster.v1.UpgradeItem.Kind
+	(*ProposeRequest)(nil),            // 4: firesteel.cluster.v1.ProposeRequest
+	(*ProposeReply)(nil),              // 5: firesteel.cluster.v1.ProposeReply
+	(*ReadIndexRequest)(nil),          // 6: firesteel.cluster.v1.ReadIndexRequest
+	(*ReadIndexReply)(nil),            // 7: firesteel.cluster.v1.ReadIndexReply
+	(*Server)(nil),                    // 8: firesteel.cluster.v1.Server
+	(*PromiseRequest)(nil),            // 9: firesteel.cluster.v1.PromiseRequest
+	(*PromiseReply)(nil),              // 10: firesteel.cluster.v1.PromiseReply
+	(*SparkAddress)(nil),              // 11: firesteel.cluster.v1.SparkAddress
+	(*RelayRequest)(nil),              // 12: firesteel.cluster.v1.RelayRequest
+	(*RelayReply)(nil),                // 13: firesteel.cluster.v1.RelayReply
+	(*PeerGoneRequest)(nil),           // 14: firesteel.cluster.v1.PeerGoneRequest
+	(*PeerGoneReply)(nil),             // 15: firesteel.cluster.v1.PeerGoneReply
+	(*NotLeader)(nil),                 // 16: firesteel.cluster.v1.NotLeader
+	(*MembershipRequest)(nil),         // 17: firesteel.cluster.v1.MembershipRequest
+	(*MembershipReply)(nil),           // 18: firesteel.cluster.v1.MembershipReply
+	(*PositionRequest)(nil),           // 19: firesteel.cluster.v1.PositionRequest
+	(*MemberProgress)(nil),            // 20: firesteel.cluster.v1.MemberProgress
+	(*ProgressRequest)(nil),           // 21: firesteel.cluster.v1.ProgressRequest
+	(*ProgressReply)(nil),             // 22: firesteel.cluster.v1.ProgressReply
+	(*ElectionStateRequest)(nil),      // 23: firesteel.cluster.v1.ElectionStateRequest
+	(*ElectionStateReply)(nil),        // 24: firesteel.cluster.v1.ElectionStateReply
+	(*ElectionMember)(nil),            // 25: firesteel.cluster.v1.ElectionMember
+	(*PositionReply)(nil),             // 26: firesteel.cluster.v1.PositionReply
+	(*DigestRequest)(nil),             // 27: firesteel.cluster.v1.DigestRequest
+	(*DigestReply)(nil),               // 28: firesteel.cluster.v1.DigestReply
+	(*DiscardRequest)(nil),            // 29: firesteel.cluster.v1.DiscardRequest
+	(*DiscardReply)(nil),              // 30: firesteel.cluster.v1.DiscardReply
+	(*InviteRequest)(nil),             // 31: firesteel.cluster.v1.InviteRequest
+	(*InviteReply)(nil),               // 32: firesteel.cluster.v1.InviteReply
+	(*VersionRequest)(nil),            // 33: firesteel.cluster.v1.VersionRequest
+	(*VersionReply)(nil),              // 34: firesteel.cluster.v1.VersionReply
+	(*FinishUpgradeRequest)(nil),      // 35: firesteel.cluster.v1.FinishUpgradeRequest
+	(*FinishUpgradeReply)(nil),        // 36: firesteel.cluster.v1.FinishUpgradeReply
+	(*PlanUpgradeRequest)(nil),        // 37: firesteel.cluster.v1.PlanUpgradeRequest
+	(*UpgradePlan)(nil),               // 38: firesteel.cluster.v1.UpgradePlan
+	(*UpgradeItem)(nil),               // 39: firesteel.cluster.v1.UpgradeItem
+	(*ListMastersRequest)(nil),        // 40: firesteel.cluster.v1.ListMastersRequest
+	(*ListMastersReply)(nil),          // 41: firesteel.cluster.v1.ListMastersReply
+	(*StoredFilesStatus)(nil),         // 42: firesteel.cluster.v1.StoredFilesStatus
+	(*FileShortage)(nil),              // 43: firesteel.cluster.v1.FileShortage
+	(*MasterFiles)(nil),               // 44: firesteel.cluster.v1.MasterFiles
+	(*RefusedWorkers)(nil),            // 45: firesteel.cluster.v1.RefusedWorkers
+	(*Outsider)(nil),                  // 46: firesteel.cluster.v1.Outsider
+	(*MasterMember)(nil),              // 47: firesteel.cluster.v1.MasterMember
+	(*RemoveMasterRequest)(nil),       // 48: firesteel.cluster.v1.RemoveMasterRequest
+	(*RemoveMasterReply)(nil),         // 49: firesteel.cluster.v1.RemoveMasterReply
+	(*TransferLeadershipRequest)(nil), // 50: firesteel.cluster.v1.TransferLeadershipRequest
+	(*TransferLeadershipReply)(nil),   // 51: firesteel.cluster.v1.TransferLeadershipReply
+	(*AutopilotSettings)(nil),         // 52: firesteel.cluster.v1.AutopilotSettings
+	(*GetAutopilotRequest)(nil),       // 53: firesteel.cluster.v1.GetAutopilotRequest
+	(*SetAutopilotRequest)(nil),       // 54: firesteel.cluster.v1.SetAutopilotRequest
+	(*AutopilotReply)(nil),            // 55: firesteel.cluster.v1.AutopilotReply
+	(*ReachRequest)(nil),              // 56: firesteel.cluster.v1.ReachRequest
+	(*ReachReply)(nil),                // 57: firesteel.cluster.v1.ReachReply
+	(*WorkerMessage)(nil),             // 58: firesteel.cluster.v1.WorkerMessage
+	(*Hello)(nil),                     // 59: firesteel.cluster.v1.Hello
+	(*LogMark)(nil),                   // 60: firesteel.cluster.v1.LogMark
+	(*NoShuffleFiles)(nil),            // 61: firesteel.cluster.v1.NoShuffleFiles
+	(*SparkHome)(nil),                 // 62: firesteel.cluster.v1.SparkHome
+	(*Addresses)(nil),                 // 63: firesteel.cluster.v1.Addresses
+	(*ExecutorReport)(nil),            // 64: firesteel.cluster.v1.ExecutorReport
+	(*Installations)(nil),             // 65: firesteel.cluster.v1.Installations
+	(*DiskPressure)(nil),              // 66: firesteel.cluster.v1.DiskPressure
+	(*Heartbeat)(nil),                 // 67: firesteel.cluster.v1.Heartbeat
+	(*Decommissioning)(nil),           // 68: firesteel.cluster.v1.Decommissioning
+	(*DriverReport)(nil),              // 69: firesteel.cluster.v1.DriverReport
+	(*Goodbye)(nil),                   // 70: firesteel.cluster.v1.Goodbye
+	(*MasterMessage)(nil),             // 71: firesteel.cluster.v1.MasterMessage
+	(*MasterList)(nil),                // 72: firesteel.cluster.v1.MasterList
+	(*StoredSettings)(nil),            // 73: firesteel.cluster.v1.StoredSettings
+	(*MasterAddress)(nil),             // 74: firesteel.cluster.v1.MasterAddress
+	(*Welcome)(nil),                   // 75: firesteel.cluster.v1.Welcome
+	(*LaunchExecutor)(nil),            // 76: firesteel.cluster.v1.LaunchExecutor
+	(*NonHeapMemory)(nil),             // 77: firesteel.cluster.v1.NonHeapMemory
+	(*KillExecutor)(nil),              // 78: firesteel.cluster.v1.KillExecutor
+	(*ApplicationFinished)(nil),       // 79: firesteel.cluster.v1.ApplicationFinished
+	(*ExecutorAck)(nil),               // 80: firesteel.cluster.v1.ExecutorAck
+	(*DecommissionWorker)(nil),        // 81: firesteel.cluster.v1.DecommissionWorker
+	(*RecommissionWorker)(nil),        // 82: firesteel.cluster.v1.RecommissionWorker
+	(*LaunchDriver)(nil),              // 83: firesteel.cluster.v1.LaunchDriver
+	(*JobOutput)(nil),                 // 84: firesteel.cluster.v1.JobOutput
+	(*KillDriver)(nil),                // 85: firesteel.cluster.v1.KillDriver
+	(*DriverAck)(nil),                 // 86: firesteel.cluster.v1.DriverAck
+	(*HeartbeatAck)(nil),              // 87: firesteel.cluster.v1.HeartbeatAck
+	(*ExamineMachine)(nil),            // 88: firesteel.cluster.v1.ExamineMachine
+	(*MachineReport)(nil),             // 89: firesteel.cluster.v1.MachineReport
+	(*OlderProcesses)(nil),            // 90: firesteel.cluster.v1.OlderProcesses
+	(*OlderDriver)(nil),               // 91: firesteel.cluster.v1.OlderDriver
+	(*LibraryReport)(nil),             // 92: firesteel.cluster.v1.LibraryReport
+	(*HomeLibraries)(nil),             // 93: firesteel.cluster.v1.HomeLibraries
+	(*PortConnections)(nil),           // 94: firesteel.cluster.v1.PortConnections
+	(*StorageReport)(nil),             // 95: firesteel.cluster.v1.StorageReport
+	(*Protection)(nil),                // 96: firesteel.cluster.v1.Protection
+	(*ClassDataArchive)(nil),          // 97: firesteel.cluster.v1.ClassDataArchive
+	(*InstalledSpark)(nil),            // 98: firesteel.cluster.v1.InstalledSpark
+	(*Disk)(nil),                      // 99: firesteel.cluster.v1.Disk
+	(*Program)(nil),                   // 100: firesteel.cluster.v1.Program
+	(*Dialed)(nil),                    // 101: firesteel.cluster.v1.Dialed
+	nil,                               // 102: firesteel.cluster.v1.Hello.ResourcesEntry
+	nil,                               // 103: firesteel.cluster.v1.StoredSettings.ValuesEntry
+	nil,                               // 104: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
+	nil,                               // 105: firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
+	nil,                               // 106: firesteel.cluster.v1.LaunchDriver.ResourcesEntry
+	nil,                               // 107: firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
+	nil,                               // 108: firesteel.cluster.v1.HomeLibraries.VersionsEntry
+	(*Restarting)(nil),                // 109: firesteel.cluster.v1.Restarting
+	(*ReloadRefused)(nil),             // 110: firesteel.cluster.v1.ReloadRefused
+	(*StorageReply)(nil),              // 111: firesteel.cluster.v1.StorageReply
+	(*Agent)(nil),                     // 112: firesteel.cluster.v1.Agent
+	(*WorkerUsage)(nil),               // 113: firesteel.cluster.v1.WorkerUsage
+	(*ReloadAgent)(nil),               // 114: firesteel.cluster.v1.ReloadAgent
+	(*StorageCommand)(nil),            // 115: firesteel.cluster.v1.StorageCommand
+	(*TeamCatalog)(nil),               // 116: firesteel.cluster.v1.TeamCatalog
+	(*StorageUser)(nil),               // 117: firesteel.cluster.v1.StorageUser
+	(*StorageUsage)(nil),              // 118: firesteel.cluster.v1.StorageUsage
+	(*StorageWrites)(nil),             // 119: firesteel.cluster.v1.StorageWrites
+	(*ForeignDirs)(nil),               // 120: firesteel.cluster.v1.ForeignDirs
 }
 var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
-	7,   // 0: firesteel.cluster.v1.PromiseRequest.servers:type_name -> firesteel.cluster.v1.Server
-	10,  // 1: firesteel.cluster.v1.RelayRequest.peer:type_name -> firesteel.cluster.v1.SparkAddress
-	10,  // 2: firesteel.cluster.v1.PeerGoneRequest.peer:type_name -> firesteel.cluster.v1.SparkAddress
-	19,  // 3: firesteel.cluster.v1.PositionRequest.progress:type_name -> firesteel.cluster.v1.MemberProgress
+	8,   // 0: firesteel.cluster.v1.PromiseRequest.servers:type_name -> firesteel.cluster.v1.Server
+	11,  // 1: firesteel.cluster.v1.RelayRequest.peer:type_name -> firesteel.cluster.v1.SparkAddress
+	11,  // 2: firesteel.cluster.v1.PeerGoneRequest.peer:type_name -> firesteel.cluster.v1.SparkAddress
+	20,  // 3: firesteel.cluster.v1.PositionRequest.progress:type_name -> firesteel.cluster.v1.MemberProgress
 	2,   // 4: firesteel.cluster.v1.ElectionStateReply.memory:type_name -> firesteel.cluster.v1.ElectionStateReply.Memory
-	24,  // 5: firesteel.cluster.v1.ElectionStateReply.members:type_name -> firesteel.cluster.v1.ElectionMember
-	43,  // 6: firesteel.cluster.v1.ListMastersReply.masters:type_name -> firesteel.cluster.v1.MasterMember
-	42,  // 7: firesteel.cluster.v1.ListMastersReply.outsiders:type_name -> firesteel.cluster.v1.Outsider
-	41,  // 8: firesteel.cluster.v1.ListMastersReply.refused_workers:type_name -> firesteel.cluster.v1.RefusedWorkers
-	38,  // 9: firesteel.cluster.v1.ListMastersReply.stored_files:type_name -> firesteel.cluster.v1.StoredFilesStatus
-	39,  // 10: firesteel.cluster.v1.StoredFilesStatus.shortages:type_name -> firesteel.cluster.v1.FileShortage
-	40,  // 11: firesteel.cluster.v1.StoredFilesStatus.masters:type_name -> firesteel.cluster.v1.MasterFiles
-	48,  // 12: firesteel.cluster.v1.SetAutopilotRequest.settings:type_name -> firesteel.cluster.v1.AutopilotSettings
-	48,  // 13: firesteel.cluster.v1.AutopilotReply.settings:type_name -> firesteel.cluster.v1.AutopilotSettings
-	55,  // 14: firesteel.cluster.v1.WorkerMessage.hello:type_name -> firesteel.cluster.v1.Hello
-	60,  // 15: firesteel.cluster.v1.WorkerMessage.executor:type_name -> firesteel.cluster.v1.ExecutorReport
-	63,  // 16: firesteel.cluster.v1.WorkerMessage.heartbeat:type_name -> firesteel.cluster.v1.Heartbeat
-	64,  // 17: firesteel.cluster.v1.WorkerMessage.decommissioning:type_name -> firesteel.cluster.v1.Decommissioning
-	66,  // 18: firesteel.cluster.v1.WorkerMessage.goodbye:type_name -> firesteel.cluster.v1.Goodbye
-	65,  // 19: firesteel.cluster.v1.WorkerMessage.driver:type_name -> firesteel.cluster.v1.DriverReport
-	85,  // 20: firesteel.cluster.v1.WorkerMessage.machine:type_name -> firesteel.cluster.v1.MachineReport
-	105, // 21: firesteel.cluster.v1.WorkerMessage.restarting:type_name -> firesteel.cluster.v1.Restarting
-	106, // 22: firesteel.cluster.v1.WorkerMessage.reload_refused:type_name -> firesteel.cluster.v1.ReloadRefused
-	62,  // 23: firesteel.cluster.v1.WorkerMessage.disk_pressure:type_name -> firesteel.cluster.v1.DiskPressure
-	61,  // 24: firesteel.cluster.v1.WorkerMessage.installations:type_name -> firesteel.cluster.v1.Installations
-	57,  // 25: firesteel.cluster.v1.WorkerMessage.no_shuffle_files:type_name -> firesteel.cluster.v1.NoShuffleFiles
-	107, // 26: firesteel.cluster.v1.WorkerMessage.storage:type_name -> firesteel.cluster.v1.StorageReply
-	58,  // 27: firesteel.cluster.v1.Hello.homes:type_name -> firesteel.cluster.v1.SparkHome
-	98,  // 28: firesteel.cluster.v1.Hello.resources:type_name -> firesteel.cluster.v1.Hello.ResourcesEntry
-	60,  // 29: firesteel.cluster.v1.Hello.executors:type_name -> firesteel.cluster.v1.ExecutorReport
-	65,  // 30: firesteel.cluster.v1.Hello.drivers:type_name -> firesteel.cluster.v1.DriverReport
-	108, // 31: firesteel.cluster.v1.Hello.agent:type_name -> firesteel.cluster.v1.Agent
-	61,  // 32: firesteel.cluster.v1.Hello.installations:type_name -> firesteel.cluster.v1.Installations
-	65,  // 33: firesteel.cluster.v1.Hello.earlier_exits:type_name -> firesteel.cluster.v1.DriverReport
-	56,  // 34: firesteel.cluster.v1.Hello.log_mark:type_name -> firesteel.cluster.v1.LogMark
-	0,   // 35: firesteel.cluster.v1.ExecutorReport.state:type_name -> firesteel.cluster.v1.ExecutorState
-	109, // 36: firesteel.cluster.v1.Heartbeat.usage:type_name -> firesteel.cluster.v1.WorkerUsage
-	1,   // 37: firesteel.cluster.v1.DriverReport.state:type_name -> firesteel.cluster.v1.DriverState
-	80,  // 38: firesteel.cluster.v1.DriverReport.output:type_name -> firesteel.cluster.v1.JobOutput
-	71,  // 39: firesteel.cluster.v1.MasterMessage.welcome:type_name -> firesteel.cluster.v1.Welcome
-	72,  // 40: firesteel.cluster.v1.MasterMessage.launch_executor:type_name -> firesteel.cluster.v1.LaunchExecutor
-	74,  // 41: firesteel.cluster.v1.MasterMessage.kill_executor:type_name -> firesteel.cluster.v1.KillExecutor
-	75,  // 42: firesteel.cluster.v1.MasterMessage.application_finished:type_name -> firesteel.cluster.v1.ApplicationFinished
-	76,  // 43: firesteel.cluster.v1.MasterMessage.executor_ack:type_name -> firesteel.cluster.v1.ExecutorAck
-	77,  // 44: firesteel.cluster.v1.MasterMessage.decommission:type_name -> firesteel.cluster.v1.DecommissionWorker
-	79,  // 45: firesteel.cluster.v1.MasterMessage.launch_driver:type_name -> firesteel.cluster.v1.LaunchDriver
-	81,  // 46: firesteel.cluster.v1.MasterMessage.kill_driver:type_name -> firesteel.cluster.v1.KillDriver
-	82,  // 47: firesteel.cluster.v1.MasterMessage.driver_ack:type_name -> firesteel.cluster.v1.DriverAck
-	83,  // 48: firesteel.cluster.v1.MasterMessage.heartbeat_ack:type_name -> firesteel.cluster.v1.HeartbeatAck
-	78,  // 49: firesteel.cluster.v1.MasterMessage.recommission:type_name -> firesteel.cluster.v1.RecommissionWorker
-	68,  // 50: firesteel.cluster.v1.MasterMessage.masters:type_name -> firesteel.cluster.v1.MasterList
-	84,  // 51: firesteel.cluster.v1.MasterMessage.examine:type_name -> firesteel.cluster.v1.ExamineMachine
-	110, // 52: firesteel.cluster.v1.MasterMessage.reload:type_name -> firesteel.cluster.v1.ReloadAgent
-	111, // 53: firesteel.cluster.v1.MasterMessage.storage:type_name -> firesteel.cluster.v1.StorageCommand
-	56,  // 54: firesteel.cluster.v1.MasterMessage.log_mark:type_name -> firesteel.cluster.v1.LogMark
-	70,  // 55: firesteel.cluster.v1.MasterList.masters:type_name -> firesteel.cluster.v1.MasterAddress
-	69,  // 56: firesteel.cluster.v1.MasterList.settings:type_name -> firesteel.cluster.v1.StoredSettings
-	99,  // 57: firesteel.cluster.v1.StoredSettings.values:type_name -> firesteel.cluster.v1.StoredSettings.ValuesEntry
-	68,  // 58: firesteel.cluster.v1.Welcome.masters:type_name -> firesteel.cluster.v1.MasterList
-	100, // 59: firesteel.cluster.v1.LaunchExecutor.resources:type_name -> firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
-	73,  // 60: firesteel.cluster.v1.LaunchExecutor.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
-	101, // 61: firesteel.cluster.v1.LaunchExecutor.secret_variables:type_name -> firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
-	0,   // 62: firesteel.cluster.v1.ExecutorAck.state:type_name -> firesteel.cluster.v1.ExecutorState
-	102, // 63: firesteel.cluster.v1.LaunchDriver.resources:type_name -> firesteel.cluster.v1.LaunchDriver.ResourcesEntry
-	73,  // 64: firesteel.cluster.v1.LaunchDriver.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
-	103, // 65: firesteel.cluster.v1.LaunchDriver.secret_variables:type_name -> firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
-	112, // 66: firesteel.cluster.v1.LaunchDriver.catalogs:type_name -> firesteel.cluster.v1.TeamCatalog
-	80,  // 67: firesteel.cluster.v1.LaunchDriver.earlier_output:type_name -> firesteel.cluster.v1.JobOutput
-	113, // 68: firesteel.cluster.v1.ExamineMachine.storage_users:type_name -> firesteel.cluster.v1.StorageUser
-	95,  // 69: firesteel.cluster.v1.MachineReport.disks:type_name -> firesteel.cluster.v1.Disk
-	96,  // 70: firesteel.cluster.v1.MachineReport.java:type_name -> firesteel.cluster.v1.Program
-	96,  // 71: firesteel.cluster.v1.MachineReport.python:type_name -> firesteel.cluster.v1.Program
-	94,  // 72: firesteel.cluster.v1.MachineReport.homes:type_name -> firesteel.cluster.v1.InstalledSpark
-	97,  // 73: firesteel.cluster.v1.MachineReport.dialed:type_name -> firesteel.cluster.v1.Dialed
-	93,  // 74: firesteel.cluster.v1.MachineReport.class_data:type_name -> firesteel.cluster.v1.ClassDataArchive
-	91,  // 75: firesteel.cluster.v1.MachineReport.storage:type_name -> firesteel.cluster.v1.StorageReport
-	92,  // 76: firesteel.cluster.v1.MachineReport.protections:type_name -> firesteel.cluster.v1.Protection
-	90,  // 77: firesteel.cluster.v1.MachineReport.ports:type_name -> firesteel.cluster.v1.PortConnections
-	114, // 78: firesteel.cluster.v1.MachineReport.storage_usage:type_name -> firesteel.cluster.v1.StorageUsage
-	115, // 79: firesteel.cluster.v1.MachineReport.storage_writes:type_name -> firesteel.cluster.v1.StorageWrites
-	88,  // 80: firesteel.cluster.v1.MachineReport.libraries:type_name -> firesteel.cluster.v1.LibraryReport
-	86,  // 81: firesteel.cluster.v1.MachineReport.older_processes:type_name -> firesteel.cluster.v1.OlderProcesses
-	87,  // 82: firesteel.cluster.v1.OlderProcesses.drivers:type_name -> firesteel.cluster.v1.OlderDriver
-	89,  // 83: firesteel.cluster.v1.LibraryReport.homes:type_name -> firesteel.cluster.v1.HomeLibraries
-	94,  // 84: firesteel.cluster.v1.HomeLibraries.spark:type_name -> firesteel.cluster.v1.InstalledSpark
-	104, // 85: firesteel.cluster.v1.HomeLibraries.versions:type_name -> firesteel.cluster.v1.HomeLibraries.VersionsEntry
-	96,  // 86: firesteel.cluster.v1.InstalledSpark.java:type_name -> firesteel.cluster.v1.Program
-	59,  // 87: firesteel.cluster.v1.Hello.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	59,  // 88: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	59,  // 89: firesteel.cluster.v1.LaunchDriver.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	11,  // 90: firesteel.cluster.v1.Peers.Relay:input_type -> firesteel.cluster.v1.RelayRequest
-	13,  // 91: firesteel.cluster.v1.Peers.PeerGone:input_type -> firesteel.cluster.v1.PeerGoneRequest
-	3,   // 92: firesteel.cluster.v1.Quorum.Propose:input_type -> firesteel.cluster.v1.ProposeRequest
-	5,   // 93: firesteel.cluster.v1.Quorum.ReadIndex:input_type -> firesteel.cluster.v1.ReadIndexRequest
-	8,   // 94: firesteel.cluster.v1.Quorum.Promise:input_type -> firesteel.cluster.v1.PromiseRequest
-	16,  // 95: firesteel.cluster.v1.Quorum.Membership:input_type -> firesteel.cluster.v1.MembershipRequest
-	18,  // 96: firesteel.cluster.v1.Quorum.Position:input_type -> firesteel.cluster.v1.PositionRequest
-	20,  // 97: firesteel.cluster.v1.Quorum.Progress:input_type -> firesteel.cluster.v1.ProgressRequest
-	22,  // 98: firesteel.cluster.v1.Quorum.ElectionState:input_type -> firesteel.cluster.v1.ElectionStateRequest
-	26,  // 99: firesteel.cluster.v1.Quorum.Digest:input_type -> firesteel.cluster.v1.DigestRequest
-	28,  // 100: firesteel.cluster.v1.Quorum.Discard:input_type -> firesteel.cluster.v1.DiscardRequest
-	30,  // 101: firesteel.cluster.v1.Quorum.Invite:input_type -> firesteel.cluster.v1.InviteRequest
-	36,  // 102: firesteel.cluster.v1.Quorum.ListMasters:input_type -> firesteel.cluster.v1.ListMastersRequest
-	44,  // 103: firesteel.cluster.v1.Quorum.RemoveMaster:input_type -> firesteel.cluster.v1.RemoveMasterRequest
-	46,  // 104: firesteel.cluster.v1.Quorum.TransferLeadership:input_type -> firesteel.cluster.v1.TransferLeadershipRequest
-	49,  // 105: firesteel.cluster.v1.Quorum.GetAutopilot:input_type -> firesteel.cluster.v1.GetAutopilotRequest
-	50,  // 106: firesteel.cluster.v1.Quorum.SetAutopilot:input_type -> firesteel.cluster.v1.SetAutopilotRequest
-	32,  // 107: firesteel.cluster.v1.Quorum.Version:input_type -> firesteel.cluster.v1.VersionRequest
-	34,  // 108: firesteel.cluster.v1.Quorum.FinishUpgrade:input_type -> firesteel.cluster.v1.FinishUpgradeRequest
-	52,  // 109: firesteel.cluster.v1.Reachability.Reach:input_type -> firesteel.cluster.v1.ReachRequest
-	54,  // 110: firesteel.cluster.v1.Workers.Session:input_type -> firesteel.cluster.v1.WorkerMessage
-	12,  // 111: firesteel.cluster.v1.Peers.Relay:output_type -> firesteel.cluster.v1.RelayReply
-	14,  // 112: firesteel.cluster.v1.Peers.PeerGone:output_type -> firesteel.cluster.v1.PeerGoneReply
-	4,   // 113: firesteel.cluster.v1.Quorum.Propose:output_type -> firesteel.cluster.v1.ProposeReply
-	6,   // 114: firesteel.cluster.v1.Quorum.ReadIndex:output_type -> firesteel.cluster.v1.ReadIndexReply
-	9,   // 115: firesteel.cluster.v1.Quorum.Promise:output_type -> firesteel.cluster.v1.PromiseReply
-	17,  // 116: firesteel.cluster.v1.Quorum.Membership:output_type -> firesteel.cluster.v1.MembershipReply
-	25,  // 117: firesteel.cluster.v1.Quorum.Position:output_type -> firesteel.cluster.v1.PositionReply
-	21,  // 118: firesteel.cluster.v1.Quorum.Progress:output_type -> firesteel.cluster.v1.ProgressReply
-	23,  // 119: firesteel.cluster.v1.Quorum.ElectionState:output_type -> firesteel.cluster.v1.ElectionStateReply
-	27,  // 120: firesteel.cluster.v1.Quorum.Digest:output_type -> firesteel.cluster.v1.DigestReply
-	29,  // 121: firesteel.cluster.v1.Quorum.Discard:output_type -> firesteel.cluster.v1.DiscardReply
-	31,  // 122: firesteel.cluster.v1.Quorum.Invite:output_type -> firesteel.cluster.v1.InviteReply
-	37,  // 123: firesteel.cluster.v1.Quorum.ListMasters:output_type -> firesteel.cluster.v1.ListMastersReply
-	45,  // 124: firesteel.cluster.v1.Quorum.RemoveMaster:output_type -> firesteel.cluster.v1.RemoveMasterReply
-	47,  // 125: firesteel.cluster.v1.Quorum.TransferLeadership:output_type -> firesteel.cluster.v1.TransferLeadershipReply
-	51,  // 126: firesteel.cluster.v1.Quorum.GetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
-	51,  // 127: firesteel.cluster.v1.Quorum.SetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
-	33,  // 128: firesteel.cluster.v1.Quorum.Version:output_type -> firesteel.cluster.v1.VersionReply
-	35,  // 129: firesteel.cluster.v1.Quorum.FinishUpgrade:output_type -> firesteel.cluster.v1.FinishUpgradeReply
-	53,  // 130: firesteel.cluster.v1.Reachability.Reach:output_type -> firesteel.cluster.v1.ReachReply
-	67,  // 131: firesteel.cluster.v1.Workers.Session:output_type -> firesteel.cluster.v1.MasterMessage
-	111, // [111:132] is the sub-list for method output_type
-	90,  // [90:111] is the sub-list for method input_type
-	90,  // [90:90] is the sub-list for extension type_name
-	90,  // [90:90] is the sub-list for extension extendee
-	0,   // [0:90] is the sub-list for field type_name
+	25,  // 5: firesteel.cluster.v1.ElectionStateReply.members:type_name -> firesteel.cluster.v1.ElectionMember
+	39,  // 6: firesteel.cluster.v1.UpgradePlan.items:type_name -> firesteel.cluster.v1.UpgradeItem
+	3,   // 7: firesteel.cluster.v1.UpgradeItem.kind:type_name -> firesteel.cluster.v1.UpgradeItem.Kind
+	47,  // 8: firesteel.cluster.v1.ListMastersReply.masters:type_name -> firesteel.cluster.v1.MasterMember
+	46,  // 9: firesteel.cluster.v1.ListMastersReply.outsiders:type_name -> firesteel.cluster.v1.Outsider
+	45,  // 10: firesteel.cluster.v1.ListMastersReply.refused_workers:type_name -> firesteel.cluster.v1.RefusedWorkers
+	42,  // 11: firesteel.cluster.v1.ListMastersReply.stored_files:type_name -> firesteel.cluster.v1.StoredFilesStatus
+	43,  // 12: firesteel.cluster.v1.StoredFilesStatus.shortages:type_name -> firesteel.cluster.v1.FileShortage
+	44,  // 13: firesteel.cluster.v1.StoredFilesStatus.masters:type_name -> firesteel.cluster.v1.MasterFiles
+	52,  // 14: firesteel.cluster.v1.SetAutopilotRequest.settings:type_name -> firesteel.cluster.v1.AutopilotSettings
+	52,  // 15: firesteel.cluster.v1.AutopilotReply.settings:type_name -> firesteel.cluster.v1.AutopilotSettings
+	59,  // 16: firesteel.cluster.v1.WorkerMessage.hello:type_name -> firesteel.cluster.v1.Hello
+	64,  // 17: firesteel.cluster.v1.WorkerMessage.executor:type_name -> firesteel.cluster.v1.ExecutorReport
+	67,  // 18: firesteel.cluster.v1.WorkerMessage.heartbeat:type_name -> firesteel.cluster.v1.Heartbeat
+	68,  // 19: firesteel.cluster.v1.WorkerMessage.decommissioning:type_name -> firesteel.cluster.v1.Decommissioning
+	70,  // 20: firesteel.cluster.v1.WorkerMessage.goodbye:type_name -> firesteel.cluster.v1.Goodbye
+	69,  // 21: firesteel.cluster.v1.WorkerMessage.driver:type_name -> firesteel.cluster.v1.DriverReport
+	89,  // 22: firesteel.cluster.v1.WorkerMessage.machine:type_name -> firesteel.cluster.v1.MachineReport
+	109, // 23: firesteel.cluster.v1.WorkerMessage.restarting:type_name -> firesteel.cluster.v1.Restarting
+	110, // 24: firesteel.cluster.v1.WorkerMessage.reload_refused:type_name -> firesteel.cluster.v1.ReloadRefused
+	66,  // 25: firesteel.cluster.v1.WorkerMessage.disk_pressure:type_name -> firesteel.cluster.v1.DiskPressure
+	65,  // 26: firesteel.cluster.v1.WorkerMessage.installations:type_name -> firesteel.cluster.v1.Installations
+	61,  // 27: firesteel.cluster.v1.WorkerMessage.no_shuffle_files:type_name -> firesteel.cluster.v1.NoShuffleFiles
+	111, // 28: firesteel.cluster.v1.WorkerMessage.storage:type_name -> firesteel.cluster.v1.StorageReply
+	62,  // 29: firesteel.cluster.v1.Hello.homes:type_name -> firesteel.cluster.v1.SparkHome
+	102, // 30: firesteel.cluster.v1.Hello.resources:type_name -> firesteel.cluster.v1.Hello.ResourcesEntry
+	64,  // 31: firesteel.cluster.v1.Hello.executors:type_name -> firesteel.cluster.v1.ExecutorReport
+	69,  // 32: firesteel.cluster.v1.Hello.drivers:type_name -> firesteel.cluster.v1.DriverReport
+	112, // 33: firesteel.cluster.v1.Hello.agent:type_name -> firesteel.cluster.v1.Agent
+	65,  // 34: firesteel.cluster.v1.Hello.installations:type_name -> firesteel.cluster.v1.Installations
+	69,  // 35: firesteel.cluster.v1.Hello.earlier_exits:type_name -> firesteel.cluster.v1.DriverReport
+	60,  // 36: firesteel.cluster.v1.Hello.log_mark:type_name -> firesteel.cluster.v1.LogMark
+	0,   // 37: firesteel.cluster.v1.ExecutorReport.state:type_name -> firesteel.cluster.v1.ExecutorState
+	113, // 38: firesteel.cluster.v1.Heartbeat.usage:type_name -> firesteel.cluster.v1.WorkerUsage
+	1,   // 39: firesteel.cluster.v1.DriverReport.state:type_name -> firesteel.cluster.v1.DriverState
+	84,  // 40: firesteel.cluster.v1.DriverReport.output:type_name -> firesteel.cluster.v1.JobOutput
+	75,  // 41: firesteel.cluster.v1.MasterMessage.welcome:type_name -> firesteel.cluster.v1.Welcome
+	76,  // 42: firesteel.cluster.v1.MasterMessage.launch_executor:type_name -> firesteel.cluster.v1.LaunchExecutor
+	78,  // 43: firesteel.cluster.v1.MasterMessage.kill_executor:type_name -> firesteel.cluster.v1.KillExecutor
+	79,  // 44: firesteel.cluster.v1.MasterMessage.application_finished:type_name -> firesteel.cluster.v1.ApplicationFinished
+	80,  // 45: firesteel.cluster.v1.MasterMessage.executor_ack:type_name -> firesteel.cluster.v1.ExecutorAck
+	81,  // 46: firesteel.cluster.v1.MasterMessage.decommission:type_name -> firesteel.cluster.v1.DecommissionWorker
+	83,  // 47: firesteel.cluster.v1.MasterMessage.launch_driver:type_name -> firesteel.cluster.v1.LaunchDriver
+	85,  // 48: firesteel.cluster.v1.MasterMessage.kill_driver:type_name -> firesteel.cluster.v1.KillDriver
+	86,  // 49: firesteel.cluster.v1.MasterMessage.driver_ack:type_name -> firesteel.cluster.v1.DriverAck
+	87,  // 50: firesteel.cluster.v1.MasterMessage.heartbeat_ack:type_name -> firesteel.cluster.v1.HeartbeatAck
+	82,  // 51: firesteel.cluster.v1.MasterMessage.recommission:type_name -> firesteel.cluster.v1.RecommissionWorker
+	72,  // 52: firesteel.cluster.v1.MasterMessage.masters:type_name -> firesteel.cluster.v1.MasterList
+	88,  // 53: firesteel.cluster.v1.MasterMessage.examine:type_name -> firesteel.cluster.v1.ExamineMachine
+	114, // 54: firesteel.cluster.v1.MasterMessage.reload:type_name -> firesteel.cluster.v1.ReloadAgent
+	115, // 55: firesteel.cluster.v1.MasterMessage.storage:type_name -> firesteel.cluster.v1.StorageCommand
+	60,  // 56: firesteel.cluster.v1.MasterMessage.log_mark:type_name -> firesteel.cluster.v1.LogMark
+	74,  // 57: firesteel.cluster.v1.MasterList.masters:type_name -> firesteel.cluster.v1.MasterAddress
+	73,  // 58: firesteel.cluster.v1.MasterList.settings:type_name -> firesteel.cluster.v1.StoredSettings
+	103, // 59: firesteel.cluster.v1.StoredSettings.values:type_name -> firesteel.cluster.v1.StoredSettings.ValuesEntry
+	72,  // 60: firesteel.cluster.v1.Welcome.masters:type_name -> firesteel.cluster.v1.MasterList
+	104, // 61: firesteel.cluster.v1.LaunchExecutor.resources:type_name -> firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
+	77,  // 62: firesteel.cluster.v1.LaunchExecutor.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
+	105, // 63: firesteel.cluster.v1.LaunchExecutor.secret_variables:type_name -> firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
+	0,   // 64: firesteel.cluster.v1.ExecutorAck.state:type_name -> firesteel.cluster.v1.ExecutorState
+	106, // 65: firesteel.cluster.v1.LaunchDriver.resources:type_name -> firesteel.cluster.v1.LaunchDriver.ResourcesEntry
+	77,  // 66: firesteel.cluster.v1.LaunchDriver.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
+	107, // 67: firesteel.cluster.v1.LaunchDriver.secret_variables:type_name -> firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
+	116, // 68: firesteel.cluster.v1.LaunchDriver.catalogs:type_name -> firesteel.cluster.v1.TeamCatalog
+	84,  // 69: firesteel.cluster.v1.LaunchDriver.earlier_output:type_name -> firesteel.cluster.v1.JobOutput
+	117, // 70: firesteel.cluster.v1.ExamineMachine.storage_users:type_name -> firesteel.cluster.v1.StorageUser
+	117, // 71: firesteel.cluster.v1.ExamineMachine.owners:type_name -> firesteel.cluster.v1.StorageUser
+	99,  // 72: firesteel.cluster.v1.MachineReport.disks:type_name -> firesteel.cluster.v1.Disk
+	100, // 73: firesteel.cluster.v1.MachineReport.java:type_name -> firesteel.cluster.v1.Program
+	100, // 74: firesteel.cluster.v1.MachineReport.python:type_name -> firesteel.cluster.v1.Program
+	98,  // 75: firesteel.cluster.v1.MachineReport.homes:type_name -> firesteel.cluster.v1.InstalledSpark
+	101, // 76: firesteel.cluster.v1.MachineReport.dialed:type_name -> firesteel.cluster.v1.Dialed
+	97,  // 77: firesteel.cluster.v1.MachineReport.class_data:type_name -> firesteel.cluster.v1.ClassDataArchive
+	95,  // 78: firesteel.cluster.v1.MachineReport.storage:type_name -> firesteel.cluster.v1.StorageReport
+	96,  // 79: firesteel.cluster.v1.MachineReport.protections:type_name -> firesteel.cluster.v1.Protection
+	94,  // 80: firesteel.cluster.v1.MachineReport.ports:type_name -> firesteel.cluster.v1.PortConnections
+	118, // 81: firesteel.cluster.v1.MachineReport.storage_usage:type_name -> firesteel.cluster.v1.StorageUsage
+	119, // 82: firesteel.cluster.v1.MachineReport.storage_writes:type_name -> firesteel.cluster.v1.StorageWrites
+	120, // 83: firesteel.cluster.v1.MachineReport.foreign_dirs:type_name -> firesteel.cluster.v1.ForeignDirs
+	92,  // 84: firesteel.cluster.v1.MachineReport.libraries:type_name -> firesteel.cluster.v1.LibraryReport
+	90,  // 85: firesteel.cluster.v1.MachineReport.older_processes:type_name -> firesteel.cluster.v1.OlderProcesses
+	91,  // 86: firesteel.cluster.v1.OlderProcesses.drivers:type_name -> firesteel.cluster.v1.OlderDriver
+	93,  // 87: firesteel.cluster.v1.LibraryReport.homes:type_name -> firesteel.cluster.v1.HomeLibraries
+	98,  // 88: firesteel.cluster.v1.HomeLibraries.spark:type_name -> firesteel.cluster.v1.InstalledSpark
+	108, // 89: firesteel.cluster.v1.HomeLibraries.versions:type_name -> firesteel.cluster.v1.HomeLibraries.VersionsEntry
+	100, // 90: firesteel.cluster.v1.InstalledSpark.java:type_name -> firesteel.cluster.v1.Program
+	63,  // 91: firesteel.cluster.v1.Hello.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	63,  // 92: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	63,  // 93: firesteel.cluster.v1.LaunchDriver.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	12,  // 94: firesteel.cluster.v1.Peers.Relay:input_type -> firesteel.cluster.v1.RelayRequest
+	14,  // 95: firesteel.cluster.v1.Peers.PeerGone:input_type -> firesteel.cluster.v1.PeerGoneRequest
+	4,   // 96: firesteel.cluster.v1.Quorum.Propose:input_type -> firesteel.cluster.v1.ProposeRequest
+	6,   // 97: firesteel.cluster.v1.Quorum.ReadIndex:input_type -> firesteel.cluster.v1.ReadIndexRequest
+	9,   // 98: firesteel.cluster.v1.Quorum.Promise:input_type -> firesteel.cluster.v1.PromiseRequest
+	17,  // 99: firesteel.cluster.v1.Quorum.Membership:input_type -> firesteel.cluster.v1.MembershipRequest
+	19,  // 100: firesteel.cluster.v1.Quorum.Position:input_type -> firesteel.cluster.v1.PositionRequest
+	21,  // 101: firesteel.cluster.v1.Quorum.Progress:input_type -> firesteel.cluster.v1.ProgressRequest
+	23,  // 102: firesteel.cluster.v1.Quorum.ElectionState:input_type -> firesteel.cluster.v1.ElectionStateRequest
+	27,  // 103: firesteel.cluster.v1.Quorum.Digest:input_type -> firesteel.cluster.v1.DigestRequest
+	29,  // 104: firesteel.cluster.v1.Quorum.Discard:input_type -> firesteel.cluster.v1.DiscardRequest
+	31,  // 105: firesteel.cluster.v1.Quorum.Invite:input_type -> firesteel.cluster.v1.InviteRequest
+	40,  // 106: firesteel.cluster.v1.Quorum.ListMasters:input_type -> firesteel.cluster.v1.ListMastersRequest
+	48,  // 107: firesteel.cluster.v1.Quorum.RemoveMaster:input_type -> firesteel.cluster.v1.RemoveMasterRequest
+	50,  // 108: firesteel.cluster.v1.Quorum.TransferLeadership:input_type -> firesteel.cluster.v1.TransferLeadershipRequest
+	53,  // 109: firesteel.cluster.v1.Quorum.GetAutopilot:input_type -> firesteel.cluster.v1.GetAutopilotRequest
+	54,  // 110: firesteel.cluster.v1.Quorum.SetAutopilot:input_type -> firesteel.cluster.v1.SetAutopilotRequest
+	33,  // 111: firesteel.cluster.v1.Quorum.Version:input_type -> firesteel.cluster.v1.VersionRequest
+	35,  // 112: firesteel.cluster.v1.Quorum.FinishUpgrade:input_type -> firesteel.cluster.v1.FinishUpgradeRequest
+	37,  // 113: firesteel.cluster.v1.Quorum.PlanUpgrade:input_type -> firesteel.cluster.v1.PlanUpgradeRequest
+	56,  // 114: firesteel.cluster.v1.Reachability.Reach:input_type -> firesteel.cluster.v1.ReachRequest
+	58,  // 115: firesteel.cluster.v1.Workers.Session:input_type -> firesteel.cluster.v1.WorkerMessage
+	13,  // 116: firesteel.cluster.v1.Peers.Relay:output_type -> firesteel.cluster.v1.RelayReply
+	15,  // 117: firesteel.cluster.v1.Peers.PeerGone:output_type -> firesteel.cluster.v1.PeerGoneReply
+	5,   // 118: firesteel.cluster.v1.Quorum.Propose:output_type -> firesteel.cluster.v1.ProposeReply
+	7,   // 119: firesteel.cluster.v1.Quorum.ReadIndex:output_type -> firesteel.cluster.v1.ReadIndexReply
+	10,  // 120: firesteel.cluster.v1.Quorum.Promise:output_type -> firesteel.cluster.v1.PromiseReply
+	18,  // 121: firesteel.cluster.v1.Quorum.Membership:output_type -> firesteel.cluster.v1.MembershipReply
+	26,  // 122: firesteel.cluster.v1.Quorum.Position:output_type -> firesteel.cluster.v1.PositionReply
+	22,  // 123: firesteel.cluster.v1.Quorum.Progress:output_type -> firesteel.cluster.v1.ProgressReply
+	24,  // 124: firesteel.cluster.v1.Quorum.ElectionState:output_type -> firesteel.cluster.v1.ElectionStateReply
+	28,  // 125: firesteel.cluster.v1.Quorum.Digest:output_type -> firesteel.cluster.v1.DigestReply
+	30,  // 126: firesteel.cluster.v1.Quorum.Discard:output_type -> firesteel.cluster.v1.DiscardReply
+	32,  // 127: firesteel.cluster.v1.Quorum.Invite:output_type -> firesteel.cluster.v1.InviteReply
+	41,  // 128: firesteel.cluster.v1.Quorum.ListMasters:output_type -> firesteel.cluster.v1.ListMastersReply
+	49,  // 129: firesteel.cluster.v1.Quorum.RemoveMaster:output_type -> firesteel.cluster.v1.RemoveMasterReply
+	51,  // 130: firesteel.cluster.v1.Quorum.TransferLeadership:output_type -> firesteel.cluster.v1.TransferLeadershipReply
+	55,  // 131: firesteel.cluster.v1.Quorum.GetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
+	55,  // 132: firesteel.cluster.v1.Quorum.SetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
+	34,  // 133: firesteel.cluster.v1.Quorum.Version:output_type -> firesteel.cluster.v1.VersionReply
+	36,  // 134: firesteel.cluster.v1.Quorum.FinishUpgrade:output_type -> firesteel.cluster.v1.FinishUpgradeReply
+	38,  // 135: firesteel.cluster.v1.Quorum.PlanUpgrade:output_type -> firesteel.cluster.v1.UpgradePlan
+	57,  // 136: firesteel.cluster.v1.Reachability.Reach:output_type -> firesteel.cluster.v1.ReachReply
+	71,  // 137: firesteel.cluster.v1.Workers.Session:output_type -> firesteel.cluster.v1.MasterMessage
+	116, // [116:138] is the sub-list for method output_type
+	94,  // [94:116] is the sub-list for method input_type
+	94,  // [94:94] is the sub-list for extension type_name
+	94,  // [94:94] is the sub-list for extension extendee
+	0,   // [0:94] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_cluster_proto_init() }
@@ -8548,7 +8847,7 @@ func file_rpc_clusterpb_cluster_proto_init() {
 	file_rpc_clusterpb_reload_proto_init()
 	file_rpc_clusterpb_storage_proto_init()
 	file_rpc_clusterpb_usage_proto_init()
-	file_rpc_clusterpb_cluster_proto_msgTypes[51].OneofWrappers = []any{
+	file_rpc_clusterpb_cluster_proto_msgTypes[54].OneofWrappers = []any{
 		(*WorkerMessage_Hello)(nil),
 		(*WorkerMessage_Executor)(nil),
 		(*WorkerMessage_Heartbeat)(nil),
@@ -8563,8 +8862,8 @@ func file_rpc_clusterpb_cluster_proto_init() {
 		(*WorkerMessage_NoShuffleFiles)(nil),
 		(*WorkerMessage_Storage)(nil),
 	}
-	file_rpc_clusterpb_cluster_proto_msgTypes[57].OneofWrappers = []any{}
-	file_rpc_clusterpb_cluster_proto_msgTypes[64].OneofWrappers = []any{
+	file_rpc_clusterpb_cluster_proto_msgTypes[60].OneofWrappers = []any{}
+	file_rpc_clusterpb_cluster_proto_msgTypes[67].OneofWrappers = []any{
 		(*MasterMessage_Welcome)(nil),
 		(*MasterMessage_LaunchExecutor)(nil),
 		(*MasterMessage_KillExecutor)(nil),
@@ -8586,8 +8885,8 @@ func file_rpc_clusterpb_cluster_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_cluster_proto_rawDesc), len(file_rpc_clusterpb_cluster_proto_rawDesc)),
-			NumEnums:      3,
-			NumMessages:   102,
+			NumEnums:      4,
+			NumMessages:   105,
 			NumExtensions: 0,
 			NumServices:   4,
 		},

@@ -188,6 +188,7 @@ const (
 	Quorum_SetAutopilot_FullMethodName       = "/firesteel.cluster.v1.Quorum/SetAutopilot"
 	Quorum_Version_FullMethodName            = "/firesteel.cluster.v1.Quorum/Version"
 	Quorum_FinishUpgrade_FullMethodName      = "/firesteel.cluster.v1.Quorum/FinishUpgrade"
+	Quorum_PlanUpgrade_FullMethodName        = "/firesteel.cluster.v1.Quorum/PlanUpgrade"
 )
 
 // QuorumClient is the client API for Quorum service.
@@ -237,8 +238,10 @@ type QuorumClient interface {
 	// Version returns the release of this master. FAILED_PRECONDITION if another one was meant.
 	Version(ctx context.Context, in *VersionRequest, opts ...grpc.CallOption) (*VersionReply, error)
 	// FinishUpgrade puts the newest format of the state into force that all members read. Older releases cannot be
-	// members afterwards. FAILED_PRECONDITION, and nothing is changed, if a member does not answer.
+	// members afterwards. FAILED_PRECONDITION, and nothing is changed, if PlanUpgrade has a refusal. It can be repeated.
 	FinishUpgrade(ctx context.Context, in *FinishUpgradeRequest, opts ...grpc.CallOption) (*FinishUpgradeReply, error)
+	// PlanUpgrade returns what FinishUpgrade would change, and what prevents it. It changes nothing.
+	PlanUpgrade(ctx context.Context, in *PlanUpgradeRequest, opts ...grpc.CallOption) (*UpgradePlan, error)
 }
 
 type quorumClient struct {
@@ -419,6 +422,16 @@ func (c *quorumClient) FinishUpgrade(ctx context.Context, in *FinishUpgradeReque
 	return out, nil
 }
 
+func (c *quorumClient) PlanUpgrade(ctx context.Context, in *PlanUpgradeRequest, opts ...grpc.CallOption) (*UpgradePlan, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(UpgradePlan)
+	err := c.cc.Invoke(ctx, Quorum_PlanUpgrade_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // QuorumServer is the server API for Quorum service.
 // All implementations must embed UnimplementedQuorumServer
 // for forward compatibility.
@@ -466,8 +479,10 @@ type QuorumServer interface {
 	// Version returns the release of this master. FAILED_PRECONDITION if another one was meant.
 	Version(context.Context, *VersionRequest) (*VersionReply, error)
 	// FinishUpgrade puts the newest format of the state into force that all members read. Older releases cannot be
-	// members afterwards. FAILED_PRECONDITION, and nothing is changed, if a member does not answer.
+	// members afterwards. FAILED_PRECONDITION, and nothing is changed, if PlanUpgrade has a refusal. It can be repeated.
 	FinishUpgrade(context.Context, *FinishUpgradeRequest) (*FinishUpgradeReply, error)
+	// PlanUpgrade returns what FinishUpgrade would change, and what prevents it. It changes nothing.
+	PlanUpgrade(context.Context, *PlanUpgradeRequest) (*UpgradePlan, error)
 	mustEmbedUnimplementedQuorumServer()
 }
 
@@ -528,6 +543,9 @@ func (UnimplementedQuorumServer) Version(context.Context, *VersionRequest) (*Ver
 }
 func (UnimplementedQuorumServer) FinishUpgrade(context.Context, *FinishUpgradeRequest) (*FinishUpgradeReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method FinishUpgrade not implemented")
+}
+func (UnimplementedQuorumServer) PlanUpgrade(context.Context, *PlanUpgradeRequest) (*UpgradePlan, error) {
+	return nil, status.Error(codes.Unimplemented, "method PlanUpgrade not implemented")
 }
 func (UnimplementedQuorumServer) mustEmbedUnimplementedQuorumServer() {}
 func (UnimplementedQuorumServer) testEmbeddedByValue()                {}
@@ -856,6 +874,24 @@ func _Quorum_FinishUpgrade_Handler(srv interface{}, ctx context.Context, dec fun
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Quorum_PlanUpgrade_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PlanUpgradeRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(QuorumServer).PlanUpgrade(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Quorum_PlanUpgrade_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(QuorumServer).PlanUpgrade(ctx, req.(*PlanUpgradeRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Quorum_ServiceDesc is the grpc.ServiceDesc for Quorum service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -930,6 +966,10 @@ var Quorum_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "FinishUpgrade",
 			Handler:    _Quorum_FinishUpgrade_Handler,
+		},
+		{
+			MethodName: "PlanUpgrade",
+			Handler:    _Quorum_PlanUpgrade_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

@@ -35,8 +35,10 @@ type StorageUser struct {
 	Groups []string `protobuf:"bytes,3,rep,name=groups,proto3" json:"groups,omitempty"`
 	// As LaunchDriver.owner_on_shared_account.
 	OnSharedAccount bool `protobuf:"varint,500,opt,name=on_shared_account,json=onSharedAccount,proto3" json:"on_shared_account,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The user's directory, relative to the storage directory. It is set only in ExamineMachine.owners.
+	Dir           string `protobuf:"bytes,600,opt,name=dir,proto3" json:"dir,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StorageUser) Reset() {
@@ -97,6 +99,137 @@ func (x *StorageUser) GetOnSharedAccount() bool {
 	return false
 }
 
+func (x *StorageUser) GetDir() string {
+	if x != nil {
+		return x.Dir
+	}
+	return ""
+}
+
+// ForeignDirs lists the directories that their users cannot use, because they belong to another account.
+type ForeignDirs struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Dirs  []*ForeignDir          `protobuf:"bytes,1,rep,name=dirs,proto3" json:"dirs,omitempty"`
+	// Set if all workers have the same storage directory.
+	Shared bool `protobuf:"varint,2,opt,name=shared,proto3" json:"shared,omitempty"`
+	// Why the directories could not be checked; empty if they were.
+	Problem       string `protobuf:"bytes,3,opt,name=problem,proto3" json:"problem,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForeignDirs) Reset() {
+	*x = ForeignDirs{}
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForeignDirs) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForeignDirs) ProtoMessage() {}
+
+func (x *ForeignDirs) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForeignDirs.ProtoReflect.Descriptor instead.
+func (*ForeignDirs) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_storage_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ForeignDirs) GetDirs() []*ForeignDir {
+	if x != nil {
+		return x.Dirs
+	}
+	return nil
+}
+
+func (x *ForeignDirs) GetShared() bool {
+	if x != nil {
+		return x.Shared
+	}
+	return false
+}
+
+func (x *ForeignDirs) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
+type ForeignDir struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	User  string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Path  string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`
+	// The command with which root gives it to the user's account.
+	Chown         string `protobuf:"bytes,3,opt,name=chown,proto3" json:"chown,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForeignDir) Reset() {
+	*x = ForeignDir{}
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForeignDir) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForeignDir) ProtoMessage() {}
+
+func (x *ForeignDir) ProtoReflect() protoreflect.Message {
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForeignDir.ProtoReflect.Descriptor instead.
+func (*ForeignDir) Descriptor() ([]byte, []int) {
+	return file_rpc_clusterpb_storage_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ForeignDir) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *ForeignDir) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *ForeignDir) GetChown() string {
+	if x != nil {
+		return x.Chown
+	}
+	return ""
+}
+
 // StorageEntry is a file or a directory, with the space that it uses.
 type StorageEntry struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -113,7 +246,7 @@ type StorageEntry struct {
 
 func (x *StorageEntry) Reset() {
 	*x = StorageEntry{}
-	mi := &file_rpc_clusterpb_storage_proto_msgTypes[1]
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -125,7 +258,7 @@ func (x *StorageEntry) String() string {
 func (*StorageEntry) ProtoMessage() {}
 
 func (x *StorageEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_storage_proto_msgTypes[1]
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -138,7 +271,7 @@ func (x *StorageEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StorageEntry.ProtoReflect.Descriptor instead.
 func (*StorageEntry) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_storage_proto_rawDescGZIP(), []int{1}
+	return file_rpc_clusterpb_storage_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *StorageEntry) GetPath() string {
@@ -195,7 +328,7 @@ type StorageUsage struct {
 
 func (x *StorageUsage) Reset() {
 	*x = StorageUsage{}
-	mi := &file_rpc_clusterpb_storage_proto_msgTypes[2]
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -207,7 +340,7 @@ func (x *StorageUsage) String() string {
 func (*StorageUsage) ProtoMessage() {}
 
 func (x *StorageUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_storage_proto_msgTypes[2]
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -220,7 +353,7 @@ func (x *StorageUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StorageUsage.ProtoReflect.Descriptor instead.
 func (*StorageUsage) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_storage_proto_rawDescGZIP(), []int{2}
+	return file_rpc_clusterpb_storage_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *StorageUsage) GetDir() string {
@@ -277,7 +410,7 @@ type StorageWrites struct {
 
 func (x *StorageWrites) Reset() {
 	*x = StorageWrites{}
-	mi := &file_rpc_clusterpb_storage_proto_msgTypes[3]
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -289,7 +422,7 @@ func (x *StorageWrites) String() string {
 func (*StorageWrites) ProtoMessage() {}
 
 func (x *StorageWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_storage_proto_msgTypes[3]
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -302,7 +435,7 @@ func (x *StorageWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StorageWrites.ProtoReflect.Descriptor instead.
 func (*StorageWrites) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_storage_proto_rawDescGZIP(), []int{3}
+	return file_rpc_clusterpb_storage_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StorageWrites) GetGroups() int32 {
@@ -337,7 +470,7 @@ type StorageRequest struct {
 
 func (x *StorageRequest) Reset() {
 	*x = StorageRequest{}
-	mi := &file_rpc_clusterpb_storage_proto_msgTypes[4]
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -349,7 +482,7 @@ func (x *StorageRequest) String() string {
 func (*StorageRequest) ProtoMessage() {}
 
 func (x *StorageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_storage_proto_msgTypes[4]
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -362,7 +495,7 @@ func (x *StorageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StorageRequest.ProtoReflect.Descriptor instead.
 func (*StorageRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_storage_proto_rawDescGZIP(), []int{4}
+	return file_rpc_clusterpb_storage_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *StorageRequest) GetWorkerId() string {
@@ -418,7 +551,7 @@ type StorageFile struct {
 
 func (x *StorageFile) Reset() {
 	*x = StorageFile{}
-	mi := &file_rpc_clusterpb_storage_proto_msgTypes[5]
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -430,7 +563,7 @@ func (x *StorageFile) String() string {
 func (*StorageFile) ProtoMessage() {}
 
 func (x *StorageFile) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_storage_proto_msgTypes[5]
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -443,7 +576,7 @@ func (x *StorageFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StorageFile.ProtoReflect.Descriptor instead.
 func (*StorageFile) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_storage_proto_rawDescGZIP(), []int{5}
+	return file_rpc_clusterpb_storage_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StorageFile) GetPath() string {
@@ -511,7 +644,7 @@ type StorageRead struct {
 
 func (x *StorageRead) Reset() {
 	*x = StorageRead{}
-	mi := &file_rpc_clusterpb_storage_proto_msgTypes[6]
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -523,7 +656,7 @@ func (x *StorageRead) String() string {
 func (*StorageRead) ProtoMessage() {}
 
 func (x *StorageRead) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_storage_proto_msgTypes[6]
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -536,7 +669,7 @@ func (x *StorageRead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StorageRead.ProtoReflect.Descriptor instead.
 func (*StorageRead) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_storage_proto_rawDescGZIP(), []int{6}
+	return file_rpc_clusterpb_storage_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *StorageRead) GetRequest() *StorageRequest {
@@ -596,7 +729,7 @@ type StorageWrite struct {
 
 func (x *StorageWrite) Reset() {
 	*x = StorageWrite{}
-	mi := &file_rpc_clusterpb_storage_proto_msgTypes[7]
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -608,7 +741,7 @@ func (x *StorageWrite) String() string {
 func (*StorageWrite) ProtoMessage() {}
 
 func (x *StorageWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_storage_proto_msgTypes[7]
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -621,7 +754,7 @@ func (x *StorageWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StorageWrite.ProtoReflect.Descriptor instead.
 func (*StorageWrite) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_storage_proto_rawDescGZIP(), []int{7}
+	return file_rpc_clusterpb_storage_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *StorageWrite) GetRequest() *StorageRequest {
@@ -707,7 +840,7 @@ type StorageCommand struct {
 
 func (x *StorageCommand) Reset() {
 	*x = StorageCommand{}
-	mi := &file_rpc_clusterpb_storage_proto_msgTypes[8]
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -719,7 +852,7 @@ func (x *StorageCommand) String() string {
 func (*StorageCommand) ProtoMessage() {}
 
 func (x *StorageCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_storage_proto_msgTypes[8]
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -732,7 +865,7 @@ func (x *StorageCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StorageCommand.ProtoReflect.Descriptor instead.
 func (*StorageCommand) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_storage_proto_rawDescGZIP(), []int{8}
+	return file_rpc_clusterpb_storage_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *StorageCommand) GetId() uint64 {
@@ -813,7 +946,7 @@ type StorageReply struct {
 
 func (x *StorageReply) Reset() {
 	*x = StorageReply{}
-	mi := &file_rpc_clusterpb_storage_proto_msgTypes[9]
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -825,7 +958,7 @@ func (x *StorageReply) String() string {
 func (*StorageReply) ProtoMessage() {}
 
 func (x *StorageReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_storage_proto_msgTypes[9]
+	mi := &file_rpc_clusterpb_storage_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -838,7 +971,7 @@ func (x *StorageReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StorageReply.ProtoReflect.Descriptor instead.
 func (*StorageReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_storage_proto_rawDescGZIP(), []int{9}
+	return file_rpc_clusterpb_storage_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *StorageReply) GetId() uint64 {
@@ -908,12 +1041,22 @@ var File_rpc_clusterpb_storage_proto protoreflect.FileDescriptor
 
 const file_rpc_clusterpb_storage_proto_rawDesc = "" +
 	"\n" +
-	"\x1brpc/clusterpb/storage.proto\x12\x14firesteel.cluster.v1\"~\n" +
+	"\x1brpc/clusterpb/storage.proto\x12\x14firesteel.cluster.v1\"\x91\x01\n" +
 	"\vStorageUser\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12\x16\n" +
 	"\x06groups\x18\x03 \x03(\tR\x06groups\x12+\n" +
-	"\x11on_shared_account\x18\xf4\x03 \x01(\bR\x0fonSharedAccount\"\x86\x01\n" +
+	"\x11on_shared_account\x18\xf4\x03 \x01(\bR\x0fonSharedAccount\x12\x11\n" +
+	"\x03dir\x18\xd8\x04 \x01(\tR\x03dir\"u\n" +
+	"\vForeignDirs\x124\n" +
+	"\x04dirs\x18\x01 \x03(\v2 .firesteel.cluster.v1.ForeignDirR\x04dirs\x12\x16\n" +
+	"\x06shared\x18\x02 \x01(\bR\x06shared\x12\x18\n" +
+	"\aproblem\x18\x03 \x01(\tR\aproblem\"J\n" +
+	"\n" +
+	"ForeignDir\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +
+	"\x04path\x18\x02 \x01(\tR\x04path\x12\x14\n" +
+	"\x05chown\x18\x03 \x01(\tR\x05chown\"\x86\x01\n" +
 	"\fStorageEntry\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x1c\n" +
 	"\tdirectory\x18\x02 \x01(\bR\tdirectory\x12\x14\n" +
@@ -1000,36 +1143,39 @@ func file_rpc_clusterpb_storage_proto_rawDescGZIP() []byte {
 	return file_rpc_clusterpb_storage_proto_rawDescData
 }
 
-var file_rpc_clusterpb_storage_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_rpc_clusterpb_storage_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_rpc_clusterpb_storage_proto_goTypes = []any{
 	(*StorageUser)(nil),    // 0: firesteel.cluster.v1.StorageUser
-	(*StorageEntry)(nil),   // 1: firesteel.cluster.v1.StorageEntry
-	(*StorageUsage)(nil),   // 2: firesteel.cluster.v1.StorageUsage
-	(*StorageWrites)(nil),  // 3: firesteel.cluster.v1.StorageWrites
-	(*StorageRequest)(nil), // 4: firesteel.cluster.v1.StorageRequest
-	(*StorageFile)(nil),    // 5: firesteel.cluster.v1.StorageFile
-	(*StorageRead)(nil),    // 6: firesteel.cluster.v1.StorageRead
-	(*StorageWrite)(nil),   // 7: firesteel.cluster.v1.StorageWrite
-	(*StorageCommand)(nil), // 8: firesteel.cluster.v1.StorageCommand
-	(*StorageReply)(nil),   // 9: firesteel.cluster.v1.StorageReply
+	(*ForeignDirs)(nil),    // 1: firesteel.cluster.v1.ForeignDirs
+	(*ForeignDir)(nil),     // 2: firesteel.cluster.v1.ForeignDir
+	(*StorageEntry)(nil),   // 3: firesteel.cluster.v1.StorageEntry
+	(*StorageUsage)(nil),   // 4: firesteel.cluster.v1.StorageUsage
+	(*StorageWrites)(nil),  // 5: firesteel.cluster.v1.StorageWrites
+	(*StorageRequest)(nil), // 6: firesteel.cluster.v1.StorageRequest
+	(*StorageFile)(nil),    // 7: firesteel.cluster.v1.StorageFile
+	(*StorageRead)(nil),    // 8: firesteel.cluster.v1.StorageRead
+	(*StorageWrite)(nil),   // 9: firesteel.cluster.v1.StorageWrite
+	(*StorageCommand)(nil), // 10: firesteel.cluster.v1.StorageCommand
+	(*StorageReply)(nil),   // 11: firesteel.cluster.v1.StorageReply
 }
 var file_rpc_clusterpb_storage_proto_depIdxs = []int32{
-	1,  // 0: firesteel.cluster.v1.StorageUsage.entries:type_name -> firesteel.cluster.v1.StorageEntry
-	4,  // 1: firesteel.cluster.v1.StorageRead.request:type_name -> firesteel.cluster.v1.StorageRequest
-	4,  // 2: firesteel.cluster.v1.StorageWrite.request:type_name -> firesteel.cluster.v1.StorageRequest
-	4,  // 3: firesteel.cluster.v1.StorageCommand.request:type_name -> firesteel.cluster.v1.StorageRequest
-	0,  // 4: firesteel.cluster.v1.StorageCommand.user:type_name -> firesteel.cluster.v1.StorageUser
-	6,  // 5: firesteel.cluster.v1.StorageCommand.read:type_name -> firesteel.cluster.v1.StorageRead
-	7,  // 6: firesteel.cluster.v1.StorageCommand.write:type_name -> firesteel.cluster.v1.StorageWrite
-	2,  // 7: firesteel.cluster.v1.StorageReply.listing:type_name -> firesteel.cluster.v1.StorageUsage
-	1,  // 8: firesteel.cluster.v1.StorageReply.removed:type_name -> firesteel.cluster.v1.StorageEntry
-	5,  // 9: firesteel.cluster.v1.StorageReply.file:type_name -> firesteel.cluster.v1.StorageFile
-	5,  // 10: firesteel.cluster.v1.StorageReply.entries:type_name -> firesteel.cluster.v1.StorageFile
-	11, // [11:11] is the sub-list for method output_type
-	11, // [11:11] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	2,  // 0: firesteel.cluster.v1.ForeignDirs.dirs:type_name -> firesteel.cluster.v1.ForeignDir
+	3,  // 1: firesteel.cluster.v1.StorageUsage.entries:type_name -> firesteel.cluster.v1.StorageEntry
+	6,  // 2: firesteel.cluster.v1.StorageRead.request:type_name -> firesteel.cluster.v1.StorageRequest
+	6,  // 3: firesteel.cluster.v1.StorageWrite.request:type_name -> firesteel.cluster.v1.StorageRequest
+	6,  // 4: firesteel.cluster.v1.StorageCommand.request:type_name -> firesteel.cluster.v1.StorageRequest
+	0,  // 5: firesteel.cluster.v1.StorageCommand.user:type_name -> firesteel.cluster.v1.StorageUser
+	8,  // 6: firesteel.cluster.v1.StorageCommand.read:type_name -> firesteel.cluster.v1.StorageRead
+	9,  // 7: firesteel.cluster.v1.StorageCommand.write:type_name -> firesteel.cluster.v1.StorageWrite
+	4,  // 8: firesteel.cluster.v1.StorageReply.listing:type_name -> firesteel.cluster.v1.StorageUsage
+	3,  // 9: firesteel.cluster.v1.StorageReply.removed:type_name -> firesteel.cluster.v1.StorageEntry
+	7,  // 10: firesteel.cluster.v1.StorageReply.file:type_name -> firesteel.cluster.v1.StorageFile
+	7,  // 11: firesteel.cluster.v1.StorageReply.entries:type_name -> firesteel.cluster.v1.StorageFile
+	12, // [12:12] is the sub-list for method output_type
+	12, // [12:12] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_storage_proto_init() }
@@ -1043,7 +1189,7 @@ func file_rpc_clusterpb_storage_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_storage_proto_rawDesc), len(file_rpc_clusterpb_storage_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/test/harness/cluster"
-	"github.com/firesteel/firesteel/test/harness/released"
 	"github.com/firesteel/firesteel/test/harness/scripted"
 )
 
@@ -26,11 +25,11 @@ func (f *fixture) expectProperties(v version, schedule string, number int, want 
 	})
 }
 
-// In a cluster from flags, the latest release gives drivers the stored settings, but not spark-defaults.conf.
+// In a cluster from flags, release 0.9.0 gives drivers the stored settings, but not spark-defaults.conf.
 func TestScheduleKeepsItsWarehouse(t *testing.T) {
 	t.Parallel()
 	const warehouse, zone = "spark.sql.warehouse.dir", "spark.sql.session.timeZone"
-	old, current := versions(t, released.Latest())
+	old, current := versions(t, releaseWith(formatOfFormerDefaults))
 	conf := t.TempDir()
 	f := newFixture(t, old, cluster.Config{Masters: 1, Workers: 1, Env: []string{"SPARK_CONF_DIR=" + conf}})
 	f.must(os.WriteFile(filepath.Join(conf, "spark-defaults.conf"), []byte(warehouse+" /srv/site\n"), 0o644))
@@ -83,12 +82,12 @@ func TestWorkOfAnOldClusterKeepsItsCatalogs(t *testing.T) {
 	f.upgradeSingleMaster(old, current)
 	f.expectProperties(current, "ana/nightly", 2, onSite)
 	f.expect(current, "clusterctl masters finish-upgrade", "(?s)Team catalog lake now has .*"+database+
-		"=sales.*User ana keeps the site's team catalog site.*Schedule ana/nightly now has team catalog site")
+		"=sales.*Schedule ana/nightly now has team catalog site.*User ana keeps the site's team catalog site")
 	f.expectProperties(current, "ana/nightly", 3, onSite)
 	f.sh(current, "clusterctl catalog update lake --yes --conf spark.sql.shuffle.partitions=17")
 	f.expect(current, "clusterctl catalog show lake", "defaultDatabase.*sales")
 	f.sh(current, as("ana", "clusterctl schedule create --cron '0 0 29 2 *' --conf "+catalog+"=lake later "+
 		f.application("later")))
 	f.expectProperties(current, "ana/later", 1, map[string]string{catalog: "lake", database: "sales"})
-	f.expect(current, "clusterctl masters finish-upgrade", "^The upgrade is already finished[^\n]*$")
+	f.expect(current, "clusterctl masters finish-upgrade", "(?s)^The upgrade is already finished.*Team catalog lake")
 }

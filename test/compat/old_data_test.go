@@ -92,7 +92,7 @@ func TestOlderMastersAreRefused(t *testing.T) {
 			}
 			during := f.submit(f.driver("during"), "SUBMITTED")
 
-			const refusal = "older than 0.9.0.*stop all masters and workers, back up.* 503$"
+			const refusal = "older than 0.10.0.*stop all masters and workers, back up.* 503$"
 			f.install(current)
 			f.must(first.Start())
 			f.awaitReadiness(current, first, refusal)
@@ -129,18 +129,18 @@ func (f *fixture) expectExitAtTheRaise(v version, m *cluster.Master) {
 	}
 }
 
-// The previous release serves every format, so its cluster may never have finished an upgrade. A follower of the
-// current source is neither ready nor healthy until then.
+// The previous release also serves the format before its own, so its cluster may not have finished its upgrade. A
+// follower of the current source is neither ready nor healthy until then.
 func TestPreviousReleaseLeadsOldData(t *testing.T) {
 	t.Parallel()
-	old, current := versions(t, releaseWith(3))
+	old, current := versions(t, releaseWith(fsm.LiveFormat-1))
 	previous, _ := versions(t, released.Latest())
 	f, driver, masters := oldCluster(t, old)
 	f.replace(previous, masters...)
 	f.startMasters(0)
 	follower := f.leaderLast()[0]
 	f.replace(current, follower)
-	f.awaitReadiness(current, follower, "state format 3.*finish-upgrade.* 503$")
+	f.awaitReadiness(current, follower, fmt.Sprintf("state format %d.*finish-upgrade.* 503$", old.format))
 	for _, m := range masters {
 		f.until(previous, "clusterctl --address "+m.RPC()+" status | grep 'cluster data not upgraded'")
 	}

@@ -73,19 +73,13 @@ type projectSite struct {
 
 func startProjectSite(t *testing.T, v version) *projectSite {
 	t.Helper()
-	releases, err := spark.Chosen()
-	scope.Must(t, err)
-	r, mirrors := releases[len(releases)-1], pythons.Find(t)
-	site := reference.Start(t, reference.Config{Releases: []spark.Release{r}, Clusterd: v.clusterd,
-		Clusterctl: v.clusterctl, Source: released.Source(t, v.name)})
-	site.UseMirrors(mirrors)
-	site.RemovePythonPackages()
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-	t.Cleanup(cancel)
-	s := &projectSite{Site: gray.On(t, site), t: t, ctx: ctx, spark: r}
-	project := filepath.Join(site.Run.Dir, "words")
+	mirrors := pythons.Find(t)
+	s := startReference(t, v)
+	s.UseMirrors(mirrors)
+	s.RemovePythonPackages()
+	project := filepath.Join(s.Run.Dir, "words")
 	scope.Must(t, os.CopyFS(project, os.DirFS("testdata/words")))
-	site.Ana.Output(reference.Quote("cp", "-r", project, "."))
+	s.Ana.Output(reference.Quote("cp", "-r", project, "."))
 	s.onLaptop("uv lock --python ../venv")
 	return s
 }
@@ -130,12 +124,17 @@ func (s *projectSite) upgrade(from, to version) {
 	} else {
 		s.restartAllMasters()
 	}
+	s.restartWorkers()
+	s.RunAsRoot(s.Host("m1"), "clusterctl masters finish-upgrade") // with the login that setup has stored
+}
+
+func (s *projectSite) restartWorkers() {
+	s.t.Helper()
 	for _, w := range s.Workers {
 		s.RunAsRoot(s.Host(w.ID), "systemctl restart firesteel-worker")
 	}
 	_, err := s.WaitWhole(s.ctx)
 	scope.Must(s.t, err)
-	s.RunAsRoot(s.Host("m1"), "clusterctl masters finish-upgrade") // with the login that setup has stored
 }
 
 // restartAllMasters stops the workers and the masters, and starts the masters.

@@ -43,14 +43,41 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	f.noComplaints()
 
 	f.roll(current, old, load)
-	f.sh(old, "clusterctl masters finish-upgrade")
-	load.progress()
+	const reloads = "(?s)Run: clusterctl worker reload .*Run: clusterctl worker reload "
+	f.expect(current, "! clusterctl masters finish-upgrade --dry-run", reloads)
+	f.expect(old, "! clusterctl masters finish-upgrade 2>&1", reloads)
+	f.expect(current, "clusterctl status", "cannot be finished yet")
 	f.reload(f.Workers[0], old, current)
+	f.reload(spare, old, current)
+	load.progress()
+	f.expect(current, "clusterctl status", "can be finished")
+	f.sh(old, "clusterctl masters finish-upgrade")
+	f.expectFormat(current, current.format)
 	load.progress()
 	f.check(current, s)
 	load.finish(old)
 	f.must(f.WaitSameState(f.ctx))
 	f.noComplaints()
+}
+
+// One follower with the new version is enough for a dry run, which the previous release does not mistake for the upgrade.
+func TestDryRunUnderAnOlderLeader(t *testing.T) {
+	t.Parallel()
+	old, current := versions(t, released.Latest())
+	f := newFixture(t, old, cluster.Config{Workers: 1})
+	f.startMasters(0)
+	f.startWorker(f.Workers[0])
+	f.expect(current, "! clusterctl masters finish-upgrade --dry-run 2>&1", "older version")
+	masters := f.leaderLast()
+	f.replace(current, masters[0])
+	f.startMasters(1)
+	plan := f.sh(current, "! clusterctl masters finish-upgrade --dry-run")
+	for _, name := range []string{"Master " + masters[1].ID, "Master " + masters[2].ID, "Worker " + f.Workers[0].ID} {
+		if !strings.Contains(plan, name) {
+			t.Errorf("the dry run lacks %s:\n%s", name, plan)
+		}
+	}
+	f.expectFormat(current, old.format)
 }
 
 // roll restarts the masters with a version one by one, and hands the leadership to each, so that

@@ -133,7 +133,7 @@ func TestJobDirectoriesOfSchedulesSurviveAnUpgrade(t *testing.T) {
 // The runs of a schedule without a project have begun in an empty directory, and do so until its owner decides.
 func TestScheduleWithoutAProjectKeepsFreshDirectories(t *testing.T) {
 	t.Parallel()
-	old, current := versions(t, released.Commits()[len(released.Commits())-1])
+	old, current := versions(t, releaseWith(formatOfFormerDefaults))
 	f := newFixture(t, old, cluster.Config{Masters: 1, Workers: 1, Secure: true})
 	f.startMasters(0)
 	f.startWorker(f.Workers[0])

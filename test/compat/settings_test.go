@@ -9,8 +9,8 @@ import (
 	"github.com/firesteel/firesteel/test/harness/released"
 )
 
-// A cluster that the latest release has formed from flags keeps its own values, gets the defaults of every cluster,
-// and then moves a setting from its files into its state.
+// A cluster that the latest release has formed from flags keeps its values, and then moves a setting from its files
+// into its state.
 func TestSettingsSurviveAnUpgrade(t *testing.T) {
 	t.Parallel()
 	old, current := versions(t, released.Latest())
@@ -30,8 +30,7 @@ func TestSettingsSurviveAnUpgrade(t *testing.T) {
 	f.install(current)
 	restartMasters()
 	f.reload(f.Workers[0], old, current)
-	f.expect(current, values+" | comm -13 before -", "^spark.firesteel.connect.autoWarm.max 4\n"+
-		"spark.firesteel.submission.countNonHeapMemory true\nspark.firesteel.submission.sparkDefaults true$")
+	f.expect(current, values+" | comm -13 before -", "^$")
 	f.restartWorker(f.Workers[0]) // a reload keeps its memory limit
 	f.expectProtections(current)
 	const change = "clusterctl settings set spark.deploy.defaultCores=3 spark.deploy.retainedDrivers=5 " +

@@ -61,6 +61,14 @@ func CatalogOfSchedule(sc *fsm.Schedule) *fsm.FixedCatalog {
 	return &fsm.FixedCatalog{Name: strings.TrimSpace(name), Selected: true, Listed: sc.Admission.Catalog != ""}
 }
 
+// LastCatalog returns the catalog of a schedule's last driver, or else that of its definition.
+func LastCatalog(sc *fsm.Schedule) *fsm.FixedCatalog {
+	if n := len(sc.Drivers); n > 0 {
+		return &fsm.FixedCatalog{Name: sc.Drivers[n-1].Admission.Catalog}
+	}
+	return &fsm.FixedCatalog{Name: sc.Admission.Catalog}
+}
+
 // FixedForRun returns the catalog of a schedule's run for Work.
 func FixedForRun(sc *fsm.Schedule, catalog *fsm.FixedCatalog) *Fixed {
 	if sc.Catalog != nil {
@@ -97,7 +105,7 @@ func locationIn(properties map[string]string) string {
 }
 
 // chooseCatalog implements the table in docs/reference/catalogs.md, "Precedence".
-func chooseCatalog(s *fsm.State, w Work, site map[string]string) Catalog {
+func chooseCatalog(s *fsm.State, w Work, site map[string]string, siteComesFirst bool) Catalog {
 	own := w.deciding()
 	if name, selects := own[storage.CatalogProperty]; selects {
 		return Catalog{Name: strings.TrimSpace(name), Source: w.source(), Setting: storage.CatalogProperty}
@@ -112,7 +120,7 @@ func chooseCatalog(s *fsm.State, w Work, site map[string]string) Catalog {
 	bySite := Catalog{Name: strings.TrimSpace(name), Source: FromSite, Setting: storage.CatalogProperty}
 	// An admission does not record a directory catalog, so work that has kept none may have been using the site's.
 	_, isListed := s.Catalog(bySite.Name)
-	keepsNone := isKept && isNone && isListed && !hasFormerPrecedence(s)
+	keepsNone := isKept && isNone && isListed && !siteComesFirst
 	switch siteLocation := locationIn(site); {
 	case bySite.Name != "" && !keepsNone:
 		return bySite

@@ -8,16 +8,16 @@ import (
 	"github.com/firesteel/firesteel/internal/config"
 )
 
-// This file has the rules that apply until an upgrade to 0.10.0 is finished, so that masters of both versions give work
-// the same tables. The upgrade uses them to compute the values that it writes into existing work.
+// This file has the rules of releases before 0.10.0. No work runs under them. They give stored data of those releases
+// its meaning, from which package pinning computes the values that it writes into that data.
 
 // hasFormerPrecedence reports whether the site's catalog replaces a kept private catalog, and the site's first database
 // applies to a team catalog, as in clusters that were created before 0.9.0.
-func hasFormerPrecedence(s *fsm.State) bool { return s.HasFormerDefaults() && !s.CreatedWithJobBase() }
+func (site Site) hasFormerPrecedence(s *fsm.State) bool { return site.Former && !s.CreatedWithJobBase() }
 
 // filesForDrivers reports whether a driver gets the site's spark-defaults.conf files without asking for them.
-func filesForDrivers(s *fsm.State, master *config.Master) bool {
-	if s.HasFormerDefaults() {
+func (site Site) filesForDrivers(master *config.Master) bool {
+	if site.Former {
 		return master.Site.FormerlyForDrivers
 	}
 	return master.Site.ForDrivers

@@ -48,6 +48,8 @@ const (
 type Site struct {
 	Master *config.Master // its files take precedence over Stored; may be nil
 	Stored map[string]string
+	// Former selects the rules of releases before 0.10.0, see former.go.
+	Former bool
 }
 
 // SiteOf returns the present defaults of a master, which may be nil.
@@ -106,8 +108,9 @@ func (r *Result) setAll(properties map[string]string, source Source) {
 // Resolve returns the settings that work gets. It does not check that the work would be admitted.
 func Resolve(s *fsm.State, site Site, w Work) Result {
 	r := Result{Values: map[string]Value{}, Properties: map[string]string{}}
-	ofSite, withFiles := site.defaultsFor(s, w)
-	r.Catalog = chooseCatalog(s, w, withJavaOptions(ofSite))
+	ofSite, withFiles := site.defaultsFor(w)
+	siteComesFirst := site.hasFormerPrecedence(s)
+	r.Catalog = chooseCatalog(s, w, withJavaOptions(ofSite), siteComesFirst)
 	var ofCatalog map[string]string
 	if c, found := s.Catalog(r.Catalog.Name); found {
 		ofCatalog = teamcatalog.Effective(c.Properties)
@@ -123,14 +126,14 @@ func Resolve(s *fsm.State, site Site, w Work) Result {
 	})
 	if name := r.Catalog.Name; name != "" && name != strings.TrimSpace(ofSite[storage.CatalogProperty]) {
 		options := databaseOptions
-		if hasFormerPrecedence(s) {
+		if siteComesFirst {
 			options = nil
 		}
 		r.setAll(belowCatalog(ofSite, ofCatalog, withJavaOptions(own), options), FromSite)
 	} else {
 		r.setAll(ofSite, FromSite)
 	}
-	if ofSite != nil && !hasFormerPrecedence(s) {
+	if ofSite != nil && !siteComesFirst {
 		r.setAll(w.databaseDefaults(ofCatalog), FromSite)
 	}
 	maps.Copy(own, JoinLists(ofSite, own, w.Resource))
@@ -154,7 +157,7 @@ func (w Work) IsConnectJob() bool {
 }
 
 // defaultsFor returns the site's defaults that apply to work, and whether they include those in files.
-func (site Site) defaultsFor(s *fsm.State, w Work) (properties map[string]string, withFiles bool) {
+func (site Site) defaultsFor(w Work) (properties map[string]string, withFiles bool) {
 	master := site.Master
 	if master == nil {
 		master = &config.Master{}
@@ -162,7 +165,7 @@ func (site Site) defaultsFor(s *fsm.State, w Work) (properties map[string]string
 	if w.Server || w.IsConnectJob() {
 		return master.ServerDefaults(site.Stored), true
 	}
-	apply, withFiles := w.Properties[SubmitTimeKey] == "", filesForDrivers(s, master)
+	apply, withFiles := w.Properties[SubmitTimeKey] == "", site.filesForDrivers(master)
 	if own, set := w.Properties[config.KeySparkDefaults]; set {
 		apply, withFiles = strings.EqualFold(strings.TrimSpace(own), "true"), true
 	}

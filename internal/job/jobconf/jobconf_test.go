@@ -110,7 +110,7 @@ func TestCatalogOverridesOnlyWhatMovesItsTables(t *testing.T) {
 	}
 }
 
-func TestUnfinishedUpgradeKeepsTheTablesThatTheSiteHasSelected(t *testing.T) {
+func TestFormerRulesKeepTheTablesThatTheSiteHasSelected(t *testing.T) {
 	t.Parallel()
 	const database = "spark.sql.catalog.spark_catalog.defaultDatabase"
 	s := createdWith(t, 9)
@@ -122,7 +122,8 @@ func TestUnfinishedUpgradeKeepsTheTablesThatTheSiteHasSelected(t *testing.T) {
 		"database": {site: properties{database: "prod"}, fixed: stored("sales"),
 			want: properties{selection: "sales", database: "prod"}},
 	} {
-		if got := Resolve(s, Site{Stored: c.site}, Work{Fixed: c.fixed}).Tables(); !maps.Equal(got, c.want) {
+		site := Site{Stored: c.site, Former: true}
+		if got := Resolve(s, site, Work{Fixed: c.fixed}).Tables(); !maps.Equal(got, c.want) {
 			t.Errorf("%s: tables = %v, want %v", name, got, c.want)
 		}
 	}

@@ -1,6 +1,7 @@
 package pinning
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -8,11 +9,12 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/job/jobconf"
 	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/lib/shell"
 )
 
 // resolve returns the settings that work gets with the former defaults, and with the new ones and the pins so far.
 func (p *plan) resolve(w jobconf.Work) (before, after jobconf.Result) {
-	return jobconf.Resolve(p.before, p.site, w), jobconf.Resolve(p.after, p.site, w)
+	return jobconf.Resolve(p.before, p.formerSite, w), jobconf.Resolve(p.after, p.site, w)
 }
 
 // lostDatabases returns the properties of before that select the first database, and that after lacks.
@@ -43,8 +45,11 @@ func (p *plan) pinCatalogs() {
 		pinned := *c
 		pinned.Properties = merged(c.Properties, added)
 		pinned.Updated = p.at
-		p.add(&fsm.PutCatalog{Catalog: pinned, Replaces: c.Updated},
-			"Team catalog %s now has the site's first database: %s.", c.Name, describe(added))
+		p.add(&fsm.PutCatalog{Catalog: pinned, Replaces: c.Updated}, fsm.UpgradeChange{
+			Subject: "catalog " + c.Name,
+			Text:    fmt.Sprintf("Team catalog %s now has the site's first database: %s.", c.Name, describe(added)),
+			Remedy:  "clusterctl catalog show " + shell.Quote(c.Name),
+		})
 	}
 }
 
@@ -58,9 +63,12 @@ func (p *plan) pinChoices() {
 		}
 		for _, w := range []jobconf.Work{{User: u.Name, Server: true}, {User: u.Name}} {
 			if before, after := p.resolve(w); before.Catalog.Name != after.Catalog.Name {
-				p.add(&fsm.SetDefaultCatalog{User: u.Name}, "User %s keeps the site's team catalog %s. Their choice "+
-					"of the private catalog had no effect, and takes effect if they repeat it.",
-					u.Name, before.Catalog.Name)
+				p.add(&fsm.SetDefaultCatalog{User: u.Name}, fsm.UpgradeChange{
+					Subject: "user " + u.Name,
+					Text: fmt.Sprintf("User %s keeps the site's team catalog %s. Their choice of the private catalog "+
+						"had no effect, and takes effect if they repeat it.", u.Name, before.Catalog.Name),
+					Remedy: "clusterctl catalog use --private",
+				})
 			}
 		}
 	}

@@ -20,7 +20,7 @@ func (p *plan) pinDirectories(sc *fsm.Schedule) (changes []string) {
 	if properties[appconf.JobDirKey] == "" && !hadLastingDir {
 		added[appconf.JobDirKey] = driverspec.FreshJobDir
 		changes = append(changes, appconf.JobDirKey+"="+driverspec.FreshJobDir+", so that each run still begins "+
-			"in an empty directory. To let its runs share their files, update it with --unset "+appconf.JobDirKey)
+			"in an empty directory (to let its runs share their files, update it with --unset "+appconf.JobDirKey+")")
 	}
 	if isClient && properties[appconf.PathBaseKey] == "" && !hadJobBase {
 		added[appconf.PathBaseKey] = driverspec.ServerBase

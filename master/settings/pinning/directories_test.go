@@ -49,7 +49,7 @@ func TestSchedulesKeepTheirDirectories(t *testing.T) {
 			c.store(properties{config.KeyLastingJobDir: test.stored})
 		}
 		c.putSchedule("file:/job.py", own, &fsm.FixedCatalog{})
-		c.finishUpgrade()
+		c.convert()
 		sc, _ := c.State().Schedule(etl)
 		got := sc.Spec.Properties
 		if got[appconf.JobDirKey] != test.wantDir || got[appconf.PathBaseKey] != test.wantBase {

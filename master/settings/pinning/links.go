@@ -1,9 +1,10 @@
 package pinning
 
 import (
-	"strings"
+	"fmt"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/lib/shell"
 )
 
 // pinLinks ends linking by name. A user whom it has bound to a provider account gets an explicit link to that account.
@@ -12,23 +13,27 @@ func (p *plan) pinLinks() {
 	if !p.before.LinksByName() {
 		return
 	}
-	var denied []string
 	for u := range p.before.Users() {
 		if u.Removed != 0 || !u.OIDC || p.before.LinkOf(u) != fsm.LinkedByName {
 			continue
 		}
+		change := fsm.UpgradeChange{Subject: "user " + u.Name}
 		keepsRole := u.Role != fsm.RoleAdministrator && u.LoginRole >= u.Role
 		if !u.Bound() || !keepsRole {
-			denied = append(denied, u.Name)
+			change.Text = fmt.Sprintf("User %s needs a link to an SSO account before their next login.", u.Name)
+			change.Remedy = "clusterctl users link " + shell.Quote(u.Name)
+			change.OfDefault = true
+			p.note(change)
 			continue
 		}
-		p.add(&fsm.LinkUser{Name: u.Name, Identity: u.Identity, At: p.at},
-			"User %s is now linked to the SSO account %q, which has logged in with that name.", u.Name,
-			u.Identity.Subject)
+		change.Text = fmt.Sprintf("User %s is now linked to the SSO account %q, which has logged in with that name. "+
+			"Remove the link if that is another person.", u.Name, u.Identity.Subject)
+		change.Remedy = "clusterctl users unlink " + shell.Quote(u.Name)
+		p.add(&fsm.LinkUser{Name: u.Name, Identity: u.Identity, At: p.at}, change)
 	}
-	note := "Linking by name has ended: an SSO login reaches a local user only after clusterctl users link."
-	if len(denied) > 0 {
-		note += " These users need that before their next login: " + strings.Join(denied, ", ") + "."
-	}
-	p.add(&fsm.SetLinkByName{At: p.at}, "%s", note)
+	p.add(&fsm.SetLinkByName{At: p.at}, fsm.UpgradeChange{
+		Subject: "logins",
+		Text:    "Linking by name has ended: an SSO login reaches a local user only through a link.",
+		Remedy:  "clusterctl users list",
+	})
 }

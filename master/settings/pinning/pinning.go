@@ -1,17 +1,20 @@
-// Package pinning writes into existing work the values that it gets from the defaults of releases before 0.10.0, so
-// that it reaches the same tables, and users keep their logins, when fsm.SameDefaultsFormat ends those defaults.
+// Package pinning plans what an upgrade writes into existing work, so that the work keeps its meaning when defaults
+// change. Such a value is a pin. Every pin comes with a change that the operator sees, and so does every changed default
+// that no pin can offset. The leader does this and not the state machine, because the values depend on the site's files.
 //
-// The leader does this and not the state machine, because the values depend on the site's files. Every pin is an
-// ordinary command of the previous format, and changes nothing while the former defaults apply. The pins therefore
-// precede the raise of the format: if the leader fails in between, the next attempt continues, and a rollback is still
-// possible. A backup in an earlier format is pinned before it is restored.
+// Data reaches the present defaults in up to two steps:
+//
+//   - [Convert] is for data before fsm.SameDefaultsFormat, which no master serves. Its pins are ordinary commands that
+//     change nothing under the former defaults. They precede the raise of the format, so a new leader continues where
+//     its predecessor has stopped.
+//   - [Finish] is for clusterctl masters finish-upgrade. Its pins and the raise are one command.
+//
+// [Backup] takes both steps on a state that is about to be restored.
+//
+// A release that changes a default adds its pins to [Finish], and the users whom it concerns to recent_jobs.go.
 package pinning
 
 import (
-	"context"
-	"errors"
-	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/firesteel/firesteel/fsm"
@@ -22,97 +25,48 @@ import (
 // formerFormat is the last state format with the former defaults.
 const formerFormat = fsm.SameDefaultsFormat - 1
 
-// pin is a change of one record.
-type pin struct {
-	command fsm.Command
-	note    string // for the operator
-}
-
-// conflict is a schedule whose tables no pin can keep.
-type conflict struct {
-	schedule fsm.ScheduleKey
-	reason   string // with the remedy
-}
-
 // plan has the pins of a state.
 type plan struct {
-	site jobconf.Site
-	at   int64 // in milliseconds since the epoch
+	site       jobconf.Site
+	formerSite jobconf.Site // the same site, with the rules of formerFormat
+	at         int64        // in milliseconds since the epoch
 
 	before *fsm.State
-	after  *fsm.State // with the pins so far, and with the new defaults
+	after  *fsm.State // with the steps so far
 
-	pins      []pin
-	conflicts []conflict
+	steps  []step
+	paused []fsm.ScheduleKey // the schedules whose tables no pin can keep
 }
 
-// newPlan returns the plan for a state in formerFormat.
 func newPlan(s *fsm.State, master *config.Master, at int64) *plan {
-	p := &plan{site: jobconf.SiteOf(s, master), at: at, before: s,
-		after: s.Assume(&fsm.RaiseFormat{To: fsm.SameDefaultsFormat})}
-	p.pinCatalogs()
-	p.pinChoices()
-	p.pinSchedules()
-	p.pinLinks()
+	p := &plan{site: jobconf.SiteOf(s, master), at: at, before: s, after: s}
+	p.formerSite = p.site
+	p.formerSite.Former = true
 	return p
 }
 
-func (p *plan) add(c fsm.Command, format string, args ...any) {
-	p.pins = append(p.pins, pin{command: c, note: fmt.Sprintf(format, args...)})
-	p.after = p.after.Assume(c)
+// Finish returns the command that raises a state from fsm.LiveFormat or a later format to another. Its changes begin
+// with those of the conversion, if there was one.
+func Finish(s *fsm.State, master *config.Master, to int, at int64) *fsm.FinishUpgrade {
+	c := &fsm.FinishUpgrade{To: to, Basis: s.UpgradeBasis(), At: at}
+	c.Changes, _ = s.Conversion()
+	newPlan(s, master, at).pinOrphans(c)
+	return c
 }
 
-// describeSubmissions returns a note if submitted drivers get other tables. No pin can reach those.
-func (p *plan) describeSubmissions() (notes []string) {
-	before, after := p.resolve(jobconf.Work{})
-	if maps.Equal(before.Tables(), after.Tables()) {
-		return nil
-	}
-	return []string{"Drivers that are submitted from now on use the tables that the masters' spark-defaults.conf " +
-		"specifies, like notebooks. To keep them from that, store " + config.KeySparkDefaults + "=false and restart " +
-		"the masters."}
-}
-
-// Cluster commits the pins of a cluster that still has the former defaults, and returns a sentence for each. It
-// commits nothing if the tables of a schedule cannot be kept. After an error, the notes are those of the pins that
-// were committed.
-func Cluster(ctx context.Context, s *fsm.State, master *config.Master, at int64,
-	propose func(ctx context.Context, c fsm.Command, result any) error) (notes []string, err error) {
-	if !s.HasFormerDefaults() {
-		return nil, nil
-	}
-	p := newPlan(s, master, at)
-	var conflicts []error
-	for _, c := range p.conflicts {
-		conflicts = append(conflicts, fmt.Errorf("schedule %s cannot keep its settings: %s", c.schedule, c.reason))
-	}
-	if len(conflicts) > 0 {
-		return nil, errors.Join(conflicts...)
-	}
-	for _, pin := range p.pins {
-		if err := propose(ctx, pin.command, nil); err != nil {
-			return notes, fmt.Errorf("existing work not upgraded, repeat the command: %w", err)
-		}
-		notes = append(notes, pin.note)
-	}
-	return append(notes, p.describeSubmissions()...), nil
-}
-
-// Backup returns the state of a backup with its pins, and a sentence for each. A restore must not fail, so it pauses
-// the schedules whose tables cannot be kept.
-func Backup(s *fsm.State, master *config.Master, at int64) (pinned *fsm.State, notes []string) {
-	if !s.HasFormerDefaults() {
+// Backup returns the state of a backup with the pins that it needs in a cluster with a format, and the changes.
+func Backup(s *fsm.State, master *config.Master, format int, at int64) (*fsm.State, []fsm.UpgradeChange) {
+	if s.Format() >= fsm.NewestFormat() {
 		return s, nil
 	}
 	hadCertificates := len(slices.Collect(s.Tokens())) > 0
 	master = master.OfBackup(s.Settings().Values, hadCertificates)
-	p := newPlan(s.Assume(&fsm.RaiseFormat{To: formerFormat}), master, at)
-	for _, c := range p.conflicts {
-		p.add(&fsm.PauseSchedule{Key: c.schedule, Paused: true, At: at},
-			"Schedule %s is paused, because it cannot keep its settings: %s.", c.schedule, c.reason)
+	if s.Format() < fsm.SameDefaultsFormat {
+		s = convertBackup(s, master, at)
 	}
-	for _, pin := range p.pins {
-		notes = append(notes, pin.note)
+	c := Finish(s, master, format, at)
+	if format <= s.Format() {
+		return s.WithPins(c.Pins, at), c.Changes
 	}
-	return p.after, notes
+	return s.Assume(c), c.Changes
 }

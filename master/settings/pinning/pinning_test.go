@@ -1,7 +1,10 @@
 package pinning
 
 import (
+	"bytes"
 	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -80,30 +83,68 @@ var etl = fsm.ScheduleKey{Owner: "ana", Name: "etl"}
 
 func (c *cluster) nextRun(s *fsm.State) jobconf.Result {
 	sc, _ := s.Schedule(etl)
-	return jobconf.Resolve(s, jobconf.SiteOf(s, &c.master), jobconf.OfSchedule(sc))
+	return jobconf.Resolve(s, c.siteOf(s), jobconf.OfSchedule(sc))
 }
 
-func (c *cluster) pin() (notes string, err error) {
-	all, err := Cluster(c.Context(), c.State(), &c.master, 5, func(_ context.Context, command fsm.Command,
-		result any) error {
-		return c.Try(command, result)
-	})
-	return strings.Join(all, "\n"), err
+// siteOf returns the site with the rules of the release that has served a state.
+func (c *cluster) siteOf(s *fsm.State) jobconf.Site {
+	site := jobconf.SiteOf(s, &c.master)
+	site.Former = s.Format() < fsm.SameDefaultsFormat
+	return site
 }
 
-// finishUpgrade returns the notes. It checks that a leader which fails before the raise leaves nothing to pin.
-func (c *cluster) finishUpgrade() string {
+// convertedAt is the time of every conversion.
+const convertedAt = 5
+
+var errLeaderLost = errors.New("the leader was lost")
+
+// convertUntil runs a conversion whose leader is lost before the first command for which fails returns true.
+func (c *cluster) convertUntil(fails func(fsm.Command) bool) error {
+	commit := func(_ context.Context, command fsm.Command, attempt *fsm.Attempt) error {
+		if fails(command) {
+			return errLeaderLost
+		}
+		results := c.Apply(c.State().Index()+1, 1, [][]byte{fsm.Request{Attempt: attempt}.Encode(command)})
+		return fsm.DecodeResult(results[0], nil)
+	}
+	return Convert(c.Context(), Leader{State: c.State, Commit: commit}, &c.master,
+		fsm.UpgradeChange{Subject: "backup"}, convertedAt)
+}
+
+// pin runs a conversion up to the raise of the format.
+func (c *cluster) pin() {
 	c.Helper()
-	notes, err := c.pin()
-	if err != nil {
+	err := c.convertUntil(func(command fsm.Command) bool {
+		raise, isRaise := command.(*fsm.RaiseFormat)
+		return isRaise && raise.To == fsm.SameDefaultsFormat
+	})
+	if !errors.Is(err, errLeaderLost) {
+		c.Fatalf("error before the raise = %v, want none", err)
+	}
+}
+
+// convert returns the texts of the changes. It checks that a leader which fails before the raise leaves nothing to pin.
+func (c *cluster) convert() string {
+	c.Helper()
+	c.pin()
+	pinned := c.State()
+	if err := c.convertUntil(func(fsm.Command) bool { return false }); err != nil {
 		c.Fatal(err)
 	}
-	pinned := c.State()
-	if again, err := c.pin(); c.State() != pinned || err != nil {
-		c.Errorf("second attempt = %q, %v, want no change", again, err)
+	first, _ := pinned.Conversion()
+	second, _ := c.State().Conversion()
+	if !bytes.Equal(c.State().UpgradeBasis(), pinned.UpgradeBasis()) || !slices.Equal(first, second) {
+		c.Errorf("changes after a second attempt = %v, want %v and the same records", second, first)
 	}
-	c.Do(&fsm.RaiseFormat{To: fsm.SameDefaultsFormat}, nil)
-	return notes
+	return textsOf(second)
+}
+
+func textsOf(changes []fsm.UpgradeChange) string {
+	var texts []string
+	for _, change := range changes {
+		texts = append(texts, change.Text)
+	}
+	return strings.TrimSpace(strings.Join(texts, "\n"))
 }
 
 // effective returns the catalog of a result, and the values that these tests set.
@@ -152,11 +193,9 @@ func TestSchedulesKeepTheirValues(t *testing.T) {
 // checkUpgrade upgrades the cluster, and describes the first change of its schedule's values.
 func (c *cluster) checkUpgrade() (problem string) {
 	want := effective(c.nextRun(c.State()))
-	if _, err := c.pin(); err != nil {
-		return err.Error()
-	}
+	c.pin()
 	pinned := c.State()
-	c.finishUpgrade()
+	c.convert()
 	for when, s := range map[string]*fsm.State{"pinned": pinned, "raised": c.State()} {
 		if got := effective(c.nextRun(s)); !maps.Equal(got, want) {
 			return when + ": " + string(config.FormatProperties(got)) + "want: " + string(config.FormatProperties(want))
@@ -165,11 +204,38 @@ func (c *cluster) checkUpgrade() (problem string) {
 	return ""
 }
 
-func TestOldDataIsNotRaisedPastThePins(t *testing.T) {
+// Whichever command is the last of a leader, its successor ends with the same records and the complete list.
+func TestInterruptedConversionListsEveryChange(t *testing.T) {
 	t.Parallel()
-	if fsm.LiveFormat > formerFormat {
-		t.Errorf("quorum.Member.RaiseOldData would skip the pins: let it stop at format %d and call PrepareUpgrade, "+
-			"and then delete this test", formerFormat)
+	const schedules = 6
+	prepare := func() *cluster {
+		c := newCluster(t, 9, config.MasterFlags{}, nil)
+		c.store(properties{selection: "site", database: "sales"})
+		for i := range schedules {
+			spec := &fsm.ScheduleSpec{Cron: "0 0 * * *", TimeZone: "UTC", AppResource: "file:/job.py"}
+			c.Do(&fsm.PutSchedules{Owner: "ana", At: 2,
+				Schedules: []fsm.NewSchedule{{Name: fmt.Sprint("s", i), Spec: spec}}}, nil)
+		}
+		return c
+	}
+	whole := prepare()
+	want := whole.convert()
+	if got := strings.Count(want, "Schedule ana/s"); got != schedules {
+		t.Fatalf("changes of schedules = %d, want %d:\n%s", got, schedules, want)
+	}
+	for survived := 0; ; survived++ {
+		c := prepare()
+		left := survived
+		err := c.convertUntil(func(fsm.Command) bool {
+			left--
+			return left < 0
+		})
+		if err == nil {
+			return
+		}
+		if got := c.convert(); got != want || !bytes.Equal(c.State().UpgradeBasis(), whole.State().UpgradeBasis()) {
+			t.Errorf("after %d commands, changes = \n%s\nwant the same records, and\n%s", survived, got, want)
+		}
 	}
 }
 
@@ -178,7 +244,7 @@ func TestUnaffectedWorkIsNotChanged(t *testing.T) {
 	c := newCluster(t, 9, config.MasterFlags{HadNoDriverFiles: true}, nil)
 	c.store(properties{zone: "Japan"})
 	c.putSchedule("file:/job.py", ofProject, &fsm.FixedCatalog{})
-	if notes := c.finishUpgrade(); notes != "" {
+	if notes := c.convert(); notes != "" {
 		t.Errorf("notes = %q, want none", notes)
 	}
 }
@@ -188,7 +254,7 @@ func TestJVMApplicationDoesNotBeginToGetTheFilesOfWorkers(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 10, config.MasterFlags{HadNoDriverFiles: true}, nil)
 	c.putSchedule("file:/job.jar", nil, &fsm.FixedCatalog{})
-	notes := c.finishUpgrade()
+	notes := c.convert()
 	if got := c.nextRun(c.State()).Properties[config.KeySparkDefaults]; got != "false" || notes == "" {
 		t.Errorf("sparkDefaults = %q with the notes %q, want false and a note", got, notes)
 	}
@@ -199,7 +265,8 @@ func TestScheduleStopsFollowingItsOwner(t *testing.T) {
 	c := newCluster(t, 7, config.MasterFlags{}, nil)
 	c.Do(&fsm.SetDefaultCatalog{User: "ana", Catalog: fsm.DefaultCatalog{Name: "lake", Chosen: true}}, nil)
 	c.putSchedule("file:/job.py", ofProject, nil)
-	if notes, want := c.finishUpgrade(), "Schedule ana/etl now has team catalog lake."; notes != want {
+	const want = "Schedule ana/etl now has team catalog lake."
+	if notes := c.convert(); !strings.HasPrefix(notes, want) {
 		t.Errorf("notes = %q, want %q", notes, want)
 	}
 	c.Do(&fsm.SetDefaultCatalog{User: "ana", Catalog: fsm.DefaultCatalog{Name: "site", Chosen: true}}, nil)
@@ -213,7 +280,7 @@ func TestSessionsKeepTheirTables(t *testing.T) {
 	c := newCluster(t, 9, config.MasterFlags{}, nil)
 	c.Do(&fsm.SetDefaultCatalog{User: "ana", Catalog: fsm.DefaultCatalog{Chosen: true}}, nil)
 	c.store(properties{selection: "site", database: "sales"})
-	c.finishUpgrade()
+	c.convert()
 	session := func(own properties) properties {
 		work := jobconf.Work{User: "ana", Server: true, Properties: own}
 		return effective(jobconf.Resolve(c.State(), jobconf.SiteOf(c.State(), &c.master), work))
@@ -237,11 +304,11 @@ func TestSubmissionsKeepTheirDatabase(t *testing.T) {
 		c := newCluster(t, 9, config.MasterFlags{}, nil)
 		c.store(properties{setting: "sales"})
 		before := c.State()
-		c.finishUpgrade()
+		c.convert()
 		for _, own := range []properties{{}, {database: "own"}, {jobconf.SubmitTimeKey: "1"}} {
 			for _, isServer := range []bool{false, true} {
 				work := jobconf.Work{Server: isServer, Properties: merged(own, properties{selection: "lake"})}
-				want := effective(jobconf.Resolve(before, jobconf.SiteOf(before, &c.master), work))
+				want := effective(jobconf.Resolve(before, c.siteOf(before), work))
 				got := effective(jobconf.Resolve(c.State(), jobconf.SiteOf(c.State(), &c.master), work))
 				if !maps.Equal(got, want) {
 					t.Errorf("with the site's %s, %+v gets %v, want %v", setting, work, got, want)
@@ -272,14 +339,14 @@ func TestBackupIsPinnedByItsOwnHistory(t *testing.T) {
 		}
 		c.store(test.stored)
 		c.putSchedule("file:/job.py", nil, &fsm.FixedCatalog{})
-		restored, _ := Backup(c.State(), &c.master, 5)
+		restored, _ := Backup(c.State(), &c.master, fsm.NewestFormat(), 5)
 		if got := effective(c.nextRun(restored))[warehouse]; (got == "/file") != test.wantsFiles {
 			t.Errorf("%s: warehouse = %q, want that of the file: %t", name, got, test.wantsFiles)
 		}
 	}
 }
 
-func TestConflictsPreventTheUpgrade(t *testing.T) {
+func TestConflictPausesASchedule(t *testing.T) {
 	t.Parallel()
 	for want, prepare := range map[string]func(*cluster){
 		"spark.redis.auth has a secret": func(c *cluster) {
@@ -295,10 +362,19 @@ func TestConflictsPreventTheUpgrade(t *testing.T) {
 		c := newCluster(t, 9, config.MasterFlags{HadNoDriverFiles: true}, nil)
 		prepare(c)
 		before := c.State()
-		if _, err := c.pin(); err == nil || !strings.Contains(err.Error(), want) || c.State() != before {
-			t.Errorf("error = %v, want %q and no change", err, want)
+		if notes := c.convert(); !strings.Contains(notes, want) {
+			t.Errorf("changes = %q, want %q", notes, want)
 		}
-		restored, _ := Backup(before, &c.master, 5)
+		converted, _ := c.State().Schedule(etl)
+		isWaiting := func(r fsm.ScheduleRun) bool { return !r.State.Ends() }
+		if !converted.Paused || slices.ContainsFunc(converted.Runs, isWaiting) {
+			t.Errorf("%s: paused = %t with the runs %+v, want that nothing can start", want, converted.Paused,
+				converted.Runs)
+		}
+		if got := converted.Spec.Properties[appconf.JobDirKey]; got != "fresh" {
+			t.Errorf("%s: job directory = %q, want fresh", want, got)
+		}
+		restored, _ := Backup(before, &c.master, fsm.NewestFormat(), 5)
 		if sc, _ := restored.Schedule(etl); !sc.Paused {
 			t.Errorf("%s: the restored schedule is not paused", want)
 		}
@@ -317,7 +393,7 @@ func TestLinksByNameBecomeExplicitWithoutAHigherRole(t *testing.T) {
 	}
 	c.Do(&fsm.LoginIdentity{Login: login("ana")}, nil)
 	c.Do(&fsm.LoginIdentity{Login: login("ben")}, nil)
-	if notes := c.finishUpgrade(); !strings.Contains(notes, "next login: ben.") {
+	if notes := c.convert(); !strings.Contains(notes, "User ben needs a link") {
 		t.Errorf("notes = %q, want that ben needs a link", notes)
 	}
 	var admitted []string

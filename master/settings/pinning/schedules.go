@@ -15,38 +15,84 @@ import (
 	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/internal/teamcatalog"
 	"github.com/firesteel/firesteel/lib/redact"
+	"github.com/firesteel/firesteel/lib/shell"
 )
 
+// pinSchedules adds the pins of the schedules that have an owner. An ordinary command cannot change the others, so
+// pinOrphans follows when the upgrade is finished.
 func (p *plan) pinSchedules() {
 	for sc := range p.before.Schedules() {
-		if !p.before.OwnerRemoved(sc) { // otherwise it cannot run, and a transfer admits it again
-			p.pinSchedule(sc)
+		if p.before.OwnerRemoved(sc) {
+			continue
+		}
+		pinned := p.pinSchedule(sc)
+		if len(pinned.changes) > 0 {
+			p.add(pinned.put(sc, p.at), pinned.describe("Schedule %s now has %s."))
+		}
+		if pinned.conflict != "" {
+			p.add(&fsm.PauseSchedule{Key: sc.Key, Paused: true, At: p.at}, pinned.describeConflict())
+			p.paused = append(p.paused, sc.Key)
 		}
 	}
 }
 
-// pinSchedule adds the pin of a schedule, and a conflict if its runs would reach other tables in spite of that.
-func (p *plan) pinSchedule(sc *fsm.Schedule) {
-	before := jobconf.Resolve(p.before, p.site, jobconf.OfSchedule(sc))
-	pinned := *sc
+// pinnedSchedule is a copy of a schedule with its pins.
+type pinnedSchedule struct {
+	fsm.Schedule
+	changes []string // phrases that name the new values
+	// conflict is why its runs would reach other tables in spite of the pins, with the remedy; "" if they would not.
+	conflict string
+}
+
+func (p *plan) pinSchedule(sc *fsm.Schedule) *pinnedSchedule {
+	before := jobconf.Resolve(p.before, p.formerSite, jobconf.OfSchedule(sc))
+	pinned := &pinnedSchedule{Schedule: *sc}
 	pinned.Spec = new(*sc.Spec)
-	changes := slices.Concat(p.pinCatalog(&pinned, before), p.pinSiteDefaults(&pinned, before),
-		p.pinDatabase(&pinned, before), p.pinDirectories(&pinned))
-	if reason := checkAdded(sc.Spec, pinned.Spec); reason != "" {
-		p.conflicts = append(p.conflicts, conflict{schedule: sc.Key, reason: reason})
-		return
+	ofCatalog := p.pinCatalog(&pinned.Schedule, before)
+	ofDirectories := p.pinDirectories(&pinned.Schedule)
+	withoutSettings := *pinned.Spec
+	ofSettings := slices.Concat(p.pinSiteDefaults(&pinned.Schedule, before), p.pinDatabase(&pinned.Schedule, before))
+	pinned.conflict = checkAdded(sc.Spec, pinned.Spec)
+	if pinned.conflict == "" {
+		pinned.conflict = p.findConflict(sc, &pinned.Schedule, before)
+	} else {
+		pinned.Spec = &withoutSettings
+		ofSettings = nil
 	}
-	if reason := p.findConflict(sc, &pinned, before); reason != "" {
-		p.conflicts = append(p.conflicts, conflict{schedule: sc.Key, reason: reason})
+	if pinned.Spec.Size() > fsm.MaxScheduleBytes {
+		pinned.conflict = "it is too large for its former directories; shorten it, and give it " +
+			strings.Join(ofDirectories, "; and ")
+		pinned.Spec = sc.Spec
+		ofDirectories = nil
 	}
-	if len(changes) == 0 {
-		return
-	}
-	put := &fsm.PutSchedules{Owner: sc.Key.Owner, Replace: true, At: p.at, Schedules: []fsm.NewSchedule{{
-		Name: sc.Key.Name, Spec: pinned.Spec, Admission: pinned.Admission, Uploads: sc.Uploads, Replaces: sc.Spec,
-		Catalog: pinned.Catalog,
+	pinned.changes = slices.Concat(ofCatalog, ofSettings, ofDirectories)
+	return pinned
+}
+
+// put returns the command that replaces a schedule by its pinned copy.
+func (sc *pinnedSchedule) put(old *fsm.Schedule, at int64) *fsm.PutSchedules {
+	return &fsm.PutSchedules{Owner: sc.Key.Owner, Replace: true, At: at, Schedules: []fsm.NewSchedule{{
+		Name: sc.Key.Name, Spec: sc.Spec, Admission: sc.Admission, Uploads: sc.Uploads, Replaces: old.Spec,
+		Catalog: sc.Catalog,
 	}}}
-	p.add(put, "Schedule %s now has %s.", sc.Key, strings.Join(changes, "; and "))
+}
+
+// describe returns the change of a schedule. sentence is a format for its name and its new values.
+func (sc *pinnedSchedule) describe(sentence string) fsm.UpgradeChange {
+	text := fmt.Sprintf(sentence, sc.Key, strings.Join(sc.changes, "; and "))
+	return scheduleChange(sc.Key, text+" If you apply it from a file, replace that with its export.", "export")
+}
+
+func (sc *pinnedSchedule) describeConflict() fsm.UpgradeChange {
+	text := fmt.Sprintf("Schedule %s is paused, because it cannot keep its settings: %s. Resume it afterwards.",
+		sc.Key, sc.conflict)
+	return scheduleChange(sc.Key, text, "resume")
+}
+
+// scheduleChange returns a change whose remedy is a subcommand of clusterctl schedule.
+func scheduleChange(key fsm.ScheduleKey, text, subcommand string) fsm.UpgradeChange {
+	return fsm.UpgradeChange{Subject: "schedule " + key.String(), Text: text,
+		Remedy: "clusterctl schedule " + subcommand + " " + shell.Quote(key.String())}
 }
 
 func (p *plan) resolveAfter(sc *fsm.Schedule) jobconf.Result {
@@ -61,7 +107,7 @@ func (p *plan) pinCatalog(sc *fsm.Schedule, before jobconf.Result) (changes []st
 	if !followsOwner && p.resolveAfter(sc).Catalog.Name == before.Catalog.Name {
 		return nil
 	}
-	next := dependents.NextCatalog(p.before, p.site, sc)
+	next := dependents.NextCatalog(p.before, p.formerSite, sc)
 	if _, isListed := p.before.Catalog(next.Name); !isListed && !next.Undecided {
 		next.Name = "" // as in an admission, which does not record the site's directory catalog
 	}
@@ -106,7 +152,7 @@ func (p *plan) pinSiteDefaults(sc *fsm.Schedule, before jobconf.Result) (changes
 		}
 	}
 	return []string{fmt.Sprintf("%s=false and a copy of the stored settings, because it has not been getting the "+
-		"spark-defaults.conf files. To give it the site defaults, update it with %s", config.KeySparkDefaults, undo)}
+		"spark-defaults.conf files (to give it the site defaults, update it with %s)", config.KeySparkDefaults, undo)}
 }
 
 // ofSite returns the properties of a driver that are the site's.
@@ -159,8 +205,9 @@ func (p *plan) findConflict(sc, pinned *fsm.Schedule, before jobconf.Result) str
 		if run.State.Ends() || run.Catalog == nil || run.Catalog.Selected {
 			continue
 		}
-		if p.catalogOfRun(p.before, sc, run.Catalog) != p.catalogOfRun(p.after, pinned, run.Catalog) {
-			return fmt.Sprintf("run %d has stored no catalog, and relies on the site's; wait until it has completed",
+		had := catalogOfRun(p.before, p.formerSite, sc, run.Catalog)
+		if had != catalogOfRun(p.after, p.site, pinned, run.Catalog) {
+			return fmt.Sprintf("run %d has stored no catalog, and relies on the site's; request that run again",
 				run.Number)
 		}
 	}
@@ -168,12 +215,12 @@ func (p *plan) findConflict(sc, pinned *fsm.Schedule, before jobconf.Result) str
 }
 
 // catalogOfRun returns the team catalog of a run that has stored one which its schedule did not select.
-func (p *plan) catalogOfRun(s *fsm.State, sc *fsm.Schedule, stored *fsm.FixedCatalog) string {
+func catalogOfRun(s *fsm.State, site jobconf.Site, sc *fsm.Schedule, stored *fsm.FixedCatalog) string {
 	w := jobconf.OfSchedule(sc)
 	w.Fixed = jobconf.FixedForRun(sc, stored)
 	w.Properties = maps.Clone(w.Properties)
 	delete(w.Properties, storage.CatalogProperty) // as in the submission of the run
-	return jobconf.Resolve(s, p.site, w).Catalog.Name
+	return jobconf.Resolve(s, site, w).Catalog.Name
 }
 
 // tablesOf returns the team catalog of a result, and the values that decide which table a name means.

@@ -21,7 +21,7 @@ func TestFrozenFormats(t *testing.T) {
 		return recordedStates(t, source, storedTexts(t, source, frozenTexts, "reason-codes.txt"))
 	}
 	// A release has the formats of all earlier ones.
-	old := recorded(t, "formats", func() set { return pins(t, previousSource(t)) })
+	old := recorded(t, "formats", func() set { return withLateLogs(pins(t, previousSource(t)), pins(t, root)) })
 	expectPinnedLogs(t, old)
 	changes := removed(t, old, pins(t, root))
 	for text := range storedTexts(t, root, frozenTexts) {
@@ -34,6 +34,19 @@ func TestFrozenFormats(t *testing.T) {
 		t.Errorf("released state formats have changed since %s; undo this, and use the next format:\n%s",
 			previous, strings.Join(changes, "\n"))
 	}
+}
+
+// withLateLogs adds the logs of the formats that were released without them. They must be recorded before any further
+// change of package fsm.
+func withLateLogs(released, present set) set {
+	all := strings.Join(slices.Sorted(maps.Keys(released)), "\n")
+	for pin := range present {
+		m := regexp.MustCompile(`^fsm/testdata/(format-\d+)\.json\.gz`).FindStringSubmatch(pin)
+		if m != nil && strings.Contains(all, "master/testdata/"+m[1]+"/") && !strings.Contains(all, m[0]) {
+			released[pin] = true
+		}
+	}
+	return released
 }
 
 // expectPinnedLogs fails if a released format has a data directory, but no logs. TestKeptLogs

@@ -74,6 +74,7 @@ func (e *Examiner) Handle(r *clusterpb.ExamineMachine) {
 		report := c.Examine(ctx, r)
 		report.OlderProcesses = older
 		report.StorageUsage, report.StorageWrites = storage.GetStorageUsage(), storage.GetStorageWrites()
+		report.ForeignDirs = e.deps.Storage.ForeignDirs(ctx, r.GetOwners())
 		for _, d := range report.GetDisks() {
 			if d.GetTotalBytes() > 0 { // it is not hung
 				d.LargestConsumer = e.deps.Storage.LargestConsumer(e.deps.Disks, d.GetDir(), report.GetStorageUsage())

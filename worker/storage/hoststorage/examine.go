@@ -46,6 +46,28 @@ func (s *Storage) Examine(ctx context.Context, r *clusterpb.ExamineMachine) *clu
 	return out
 }
 
+// ForeignDirs checks the directories of some users. It returns nil without users.
+func (s *Storage) ForeignDirs(ctx context.Context, users []*clusterpb.StorageUser) *clusterpb.ForeignDirs {
+	if len(users) == 0 {
+		return nil
+	}
+	dir := s.Dir()
+	out := &clusterpb.ForeignDirs{Shared: s.deps.Spark.StorageDir != ""}
+	var err error
+	out.Dirs, err = mountcall.Get(ctx, dir, examineTimeout, func() ([]*clusterpb.ForeignDir, error) {
+		if out.Shared {
+			if err := storage.Check(dir); err != nil {
+				return nil, err
+			}
+		}
+		return storagedir.ForeignDirs(s.deps.Accounts, dir, users), nil
+	})
+	if err != nil {
+		out.Problem = validtext.Of(err.Error())
+	}
+	return out
+}
+
 // identify prepares a shared directory and returns its ID, or "" if that is unknown.
 func (s *Storage) identify(ctx context.Context, dir string) (string, error) {
 	return mountcall.Get(ctx, dir, examineTimeout, func() (string, error) {

@@ -36,6 +36,9 @@ func Examine(ctx context.Context, cl *client.Client, o Options) (*Report, error)
 	out := &Report{Findings: []findingJSON{}, Machines: []machineJSON{}, Storage: []storageJSON{}, Leader: s.Leader}
 	out.add(d.quorum()...)
 	out.add(d.storedFiles()...)
+	if state, advice := s.UpgradeAdvice(ctx, cl); state != "" {
+		out.add(diagnose.Finding{Check: "upgrade", Level: diagnose.Warning, Text: state, Advice: advice})
+	}
 	out.add(d.clients(ctx)...)
 	if s.SettingsProblem != "" {
 		out.add(diagnose.Finding{Check: "settings", Level: diagnose.Problem, Text: s.SettingsProblem,

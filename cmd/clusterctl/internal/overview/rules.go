@@ -3,26 +3,10 @@ package overview
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"strings"
 
 	"github.com/firesteel/firesteel/cmd/clusterctl/internal/exit"
 )
-
-// upgradeTo returns the newest format that every member of the quorum reads, 0 if one of them
-// cannot be seen.
-func (s *Status) upgradeTo() int32 {
-	newest := int32(math.MaxInt32)
-	for _, m := range s.Masters {
-		if m.Member {
-			newest = min(newest, m.Format)
-		}
-	}
-	if newest == math.MaxInt32 {
-		return 0
-	}
-	return newest
-}
 
 // Quorum describes how many voters may fail.
 func (s *Status) Quorum() string {

@@ -33,6 +33,7 @@ type Status struct {
 	LoginWarning     string            `json:"loginWarning"`     // logins that expire soon
 	SettingsProblem  string            `json:"settingsProblem"`  // masters that differ
 	StoredFiles      *StoredFiles      `json:"storedFiles,omitempty"`
+	Upgrade          string            `json:"upgrade,omitempty"` // an unfinished upgrade, and the next step
 }
 
 type refusedJSON struct {

@@ -39,9 +39,8 @@ func (s *Status) Table(t *output.Table) {
 	if s.Stale && s.Leader != "" {
 		t.Line("Stale     showing the possibly outdated state of %s%s", s.AnsweredBy, output.Because(s.StaleReason))
 	}
-	if newest := s.upgradeTo(); newest > s.Format {
-		t.Line("Upgrade   all masters support state format %d, but the cluster still uses %d: run clusterctl masters "+
-			"finish-upgrade", newest, s.Format)
+	if s.Upgrade != "" {
+		t.Line("Upgrade   %s", s.Upgrade)
 	}
 	w := s.Workers
 	t.Line("Workers   %d alive, %d decommissioned, %d dead", w.Alive, w.Decommissioned, w.Dead+w.Unknown)

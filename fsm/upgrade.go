@@ -1,0 +1,154 @@
+package fsm
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"maps"
+
+	"github.com/firesteel/firesteel/fsm/history"
+)
+
+// UpgradeChange tells an operator of one effect of an upgrade. The leader writes its texts.
+type UpgradeChange struct {
+	Subject string `cbor:"1,keyasint"`           // such as "schedule ana/etl"
+	Text    string `cbor:"2,keyasint"`           // whole sentences
+	Remedy  string `cbor:"3,keyasint,omitempty"` // a command
+	// OfDefault is set if it concerns work that no stored value can reach, such as a user's next submission.
+	OfDefault bool `cbor:"4,keyasint,omitempty"`
+}
+
+// UpgradeRecord has the changes of the last upgrade. States share it, so it never changes.
+type UpgradeRecord struct {
+	Changes []UpgradeChange `cbor:"1,keyasint,omitempty"`
+}
+
+// Pins are the values that an upgrade writes into existing records, so that they keep their meaning.
+type Pins struct {
+	Schedules []SchedulePin `cbor:"1,keyasint,omitempty"`
+}
+
+// SchedulePin changes a schedule, even if its owner was removed.
+type SchedulePin struct {
+	Key ScheduleKey `cbor:"1,keyasint"`
+	// Properties are set in its definition.
+	Properties map[string]string `cbor:"2,keyasint,omitempty"`
+	// Catalog and AdmittedCatalog replace Schedule.Catalog and the catalog of its admission.
+	Catalog         *FixedCatalog `cbor:"3,keyasint,omitempty"`
+	AdmittedCatalog string        `cbor:"4,keyasint,omitempty"`
+	Pause           bool          `cbor:"5,keyasint,omitempty"`
+}
+
+// RefusalUpgradeOutdated is the reason code of a FinishUpgrade whose records have changed since it was planned.
+const RefusalUpgradeOutdated = "upgrade-outdated"
+
+// FinishUpgrade raises the format, writes the pins, and stores the list of changes, all at once. No work can therefore
+// see the new defaults without its pins, and no failure can lose a part of the list. It has no effect if the format is
+// not older than To, so it can be repeated.
+type FinishUpgrade struct {
+	To int `cbor:"1,keyasint"`
+	// Basis is the UpgradeBasis of the state for which the pins were planned.
+	Basis   []byte          `cbor:"2,keyasint"`
+	Pins    Pins            `cbor:"3,keyasint"`
+	Changes []UpgradeChange `cbor:"4,keyasint,omitempty"`
+	At      int64           `cbor:"5,keyasint"`
+}
+
+// UpgradeFinished is the result of FinishUpgrade.
+type UpgradeFinished struct {
+	Before int `cbor:"1,keyasint"` // the format that the command has found
+}
+
+func (c *FinishUpgrade) apply(t *txn) (any, *Refusal) {
+	done := UpgradeFinished{Before: t.counters.Format}
+	if c.To <= done.Before {
+		return done, nil
+	}
+	basis := upgradeBasis(list(&t.schedules, nil), list(&t.catalogs, nil), t.counters.siteSettings())
+	if !bytes.Equal(basis, c.Basis) {
+		return nil, &Refusal{CodeInvalid, RefusalUpgradeOutdated}
+	}
+	t.note(history.Event{Kind: history.FormatRaised, At: c.At})
+	t.raiseFormat(c.To)
+	t.writePins(c.Pins, c.At)
+	t.forgetConversion()
+	t.counters.Upgrade = &UpgradeRecord{Changes: c.Changes}
+	return done, nil
+}
+
+func (c *FinishUpgrade) action(result any) (action, subject string) {
+	if done, accepted := result.(UpgradeFinished); !accepted || done.Before >= c.To {
+		return "", ""
+	}
+	return (&RaiseFormat{To: c.To}).action(nil)
+}
+
+// UpgradeBasis returns a hash of the definitions that pins depend on. Runs and other work do not change it.
+func (s *State) UpgradeBasis() []byte {
+	t := s.begin()
+	return upgradeBasis(list(&t.schedules, nil), list(&t.catalogs, nil), s.Settings())
+}
+
+func upgradeBasis(schedules []*Schedule, catalogs []*Catalog, settings SiteSettings) []byte {
+	sum := sha256.New()
+	for _, sc := range schedules {
+		sum.Write(marshal([]any{sc.Key, sc.Spec, sc.Catalog, sc.Admission.Catalog}))
+	}
+	sum.Write(marshal([]any{catalogs, settings}))
+	return sum.Sum(nil)
+}
+
+// WithPins returns the state with pins, in its present format. It is for a backup that is about to be restored.
+func (s *State) WithPins(pins Pins, at int64) *State {
+	t := s.begin()
+	t.writePins(pins, at)
+	return t.commit()
+}
+
+func (t *txn) writePins(pins Pins, at int64) {
+	for _, pin := range pins.Schedules {
+		t.pinSchedule(pin, at)
+	}
+}
+
+func (t *txn) pinSchedule(pin SchedulePin, at int64) {
+	sc, missing := t.editSchedule(pin.Key)
+	if missing != nil {
+		return
+	}
+	spec := *sc.Spec
+	spec.Properties = withProperties(spec.Properties, pin.Properties)
+	if spec.valid() && !spec.Equal(sc.Spec) {
+		sc.Spec = &spec
+		sc.Updated = at
+	}
+	sc.Catalog = pin.Catalog
+	sc.Admission.Catalog = pin.AdmittedCatalog
+	sc.Paused = sc.Paused || pin.Pause
+	t.putSchedule(sc)
+}
+
+// withProperties returns properties with those of added, without changing either map.
+func withProperties(properties, added map[string]string) map[string]string {
+	if len(added) == 0 {
+		return properties
+	}
+	all := map[string]string{}
+	maps.Copy(all, properties)
+	maps.Copy(all, added)
+	return all
+}
+
+// LastUpgrade returns the changes of the last upgrade that was finished with this data.
+func (s *State) LastUpgrade() []UpgradeChange {
+	if s.counters.Upgrade == nil {
+		return nil
+	}
+	return s.counters.Upgrade.Changes
+}
+
+// restoreUpgradeRecord gives a cluster that has never been upgraded the changes of its backup.
+func (r *restorer) restoreUpgradeRecord() {
+	if r.txn.counters.Upgrade == nil {
+		r.txn.counters.Upgrade = r.from.counters.Upgrade
+	}
+}

@@ -1,0 +1,103 @@
+package pinning
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config"
+	"github.com/firesteel/firesteel/internal/config/appconf"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/job/jobconf"
+	"github.com/firesteel/firesteel/lib/shell"
+	"github.com/firesteel/firesteel/spark/javaser"
+	"github.com/firesteel/firesteel/spark/messages"
+)
+
+// No pin can reach a job that will be submitted from a terminal or another scheduler. The retained drivers show whose
+// jobs a changed default is likely to concern.
+
+// maxListedPrograms is the number of a user's programs that a change names.
+const maxListedPrograms = 5
+
+// userJobs has the recent jobs of one user.
+type userJobs struct {
+	user     string
+	programs []string // sorted and distinct
+}
+
+func (u userJobs) String() string {
+	if rest := len(u.programs) - maxListedPrograms; rest > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(u.programs[:maxListedPrograms], ", "), rest)
+	}
+	return strings.Join(u.programs, ", ")
+}
+
+// recentJobs returns the live and the retained drivers that users have submitted themselves and that match, by user.
+func recentJobs(s *fsm.State, matches func(d *fsm.Driver, properties map[string]string) bool) (found []userJobs) {
+	programs := map[string][]string{}
+	for _, d := range slices.Concat(slices.Collect(s.Drivers()), slices.Collect(s.CompletedDrivers())) {
+		isSubmitted := d.Scheduled == nil && d.Server == nil && d.Job == nil
+		if isSubmitted && matches(d, propertiesOf(d)) {
+			user := cmp.Or(d.Admission.Principal, d.Owner, d.User, "anonymous")
+			programs[user] = append(programs[user], cmp.Or(d.Program, d.ID))
+		}
+	}
+	for _, user := range slices.Sorted(maps.Keys(programs)) {
+		slices.Sort(programs[user])
+		found = append(found, userJobs{user: user, programs: slices.Compact(programs[user])})
+	}
+	return found
+}
+
+// propertiesOf returns the properties with which a driver was submitted; none if its description is not retained.
+func propertiesOf(d *fsm.Driver) map[string]string {
+	description, err := messages.DecodeDriverDescription(d.Description, javaser.DefaultLimits())
+	if err != nil {
+		return nil
+	}
+	return driverspec.CommandOf(&description.Command).Properties()
+}
+
+// noteServerDirectories names the users whose scripts move from an empty directory into that of their notebooks.
+func (p *plan) noteServerDirectories() {
+	moves := func(d *fsm.Driver, properties map[string]string) bool {
+		return d.Client != nil && properties[appconf.PythonProjectKey] == "" && properties[appconf.JobDirKey] == ""
+	}
+	for _, jobs := range recentJobs(p.before, moves) {
+		p.note(fsm.UpgradeChange{
+			Subject: "user " + jobs.user,
+			Text: fmt.Sprintf("User %s has submitted --connect jobs without a project: %s. Such a script no longer "+
+				"begins in an empty directory, but in that of the user's notebooks, where a clean-up deletes uploads "+
+				"and tables. Two flags keep its former directories.", jobs.user, jobs),
+			Remedy: fmt.Sprintf("clusterctl submit --connect --job-dir %s --conf %s=%s %s", driverspec.FreshJobDir,
+				appconf.PathBaseKey, driverspec.ServerBase, shell.Quote(jobs.programs[0])),
+			OfDefault: true,
+		})
+	}
+}
+
+// noteSiteTables adds a change if submitted drivers get other tables.
+func (p *plan) noteSiteTables() {
+	before, after := p.resolve(jobconf.Work{})
+	if maps.Equal(before.Tables(), after.Tables()) {
+		return
+	}
+	getsFiles := func(d *fsm.Driver, properties map[string]string) bool {
+		return d.Client == nil && properties[jobconf.SubmitTimeKey] == "" && properties[config.KeySparkDefaults] == ""
+	}
+	text := "Drivers that are submitted from now on use the tables that the masters' spark-defaults.conf specifies, " +
+		"like notebooks."
+	for _, jobs := range recentJobs(p.before, getsFiles) {
+		text += fmt.Sprintf(" This concerns user %s (%s).", jobs.user, jobs)
+	}
+	p.note(fsm.UpgradeChange{
+		Subject:   "submissions",
+		Text:      text + " To keep them from that, store the former value, and restart the masters.",
+		Remedy:    "clusterctl settings set " + config.KeySparkDefaults + "=false",
+		OfDefault: true,
+	})
+}
