@@ -67,8 +67,8 @@ func (m *Member) upgradeRefusals(ctx context.Context, s *fsm.State) (refusals []
 		switch {
 		case a.err != nil:
 			item.Text = fmt.Sprintf("Cannot confirm that every member of the quorum runs the new version: %v. Start "+
-				"that master, or remove it.", a.err)
-			item.Remedy = "clusterctl masters remove " + shell.Quote(id)
+				"that master on its host, or remove it with clusterctl masters remove %s.", a.err, shell.Quote(id))
+			item.Remedy = "sudo systemctl start firesteel-master"
 		case a.format < fsm.NewestFormat():
 			item.Text = fmt.Sprintf("Master %s still needs the new version, and runs %s. Install clusterd on its "+
 				"host at %s, and restart it there.", id, a.version, a.server.Addr)

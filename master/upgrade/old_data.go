@@ -37,7 +37,7 @@ func (u *Upgrader) Convert(ctx context.Context, backupPath string,
 		Subject: "backup",
 		Text: fmt.Sprintf("The data had state format %d, and was converted when the masters started. Its backup is on "+
 			"master %s; delete that when you no longer need it.", u.State().Format(), u.MasterID),
-		Remedy: "rm " + shell.Quote(backupPath),
+		Remedy: "clusterctl snapshot inspect " + shell.Quote(backupPath),
 	}
 	if err := pinning.Convert(ctx, pinning.Leader{State: u.State, Commit: commit}, u.Settings, origin,
 		now()); err != nil {

@@ -95,6 +95,7 @@ func TestDryRunNamesEveryStep(t *testing.T) {
 		t.Errorf("remedy = %s, want %s", listed, chown)
 	}
 	s.expectMatch(alice, "! clusterctl storage cp sales.csv storage:~/default/more.csv", regexp.QuoteMeta(chown))
+	s.expectMatch(alice, "! clusterctl submit --job-dir etl send.py", regexp.QuoteMeta(chown))
 	s.RunAsRoot(s.Host("w2"), chown)
 	s.expectMatch(s.Admin, dryRun+" >plan; ! grep chown plan; clusterctl status", "can be finished")
 	s.expectMatch(s.Admin, "clusterctl masters finish-upgrade", "(?s)Schedule alice/report.*Schedule ana/export")

@@ -27,8 +27,8 @@ func (p *plan) pinLinks() {
 			continue
 		}
 		change.Text = fmt.Sprintf("User %s is now linked to the SSO account %q, which has logged in with that name. "+
-			"Remove the link if that is another person.", u.Name, u.Identity.Subject)
-		change.Remedy = "clusterctl users unlink " + shell.Quote(u.Name)
+			"If that is another person, use clusterctl users unlink.", u.Name, u.Identity.Subject)
+		change.Remedy = "clusterctl users show " + shell.Quote(u.Name)
 		p.add(&fsm.LinkUser{Name: u.Name, Identity: u.Identity, At: p.at}, change)
 	}
 	p.add(&fsm.SetLinkByName{At: p.at}, fsm.UpgradeChange{

@@ -145,6 +145,9 @@ func (s *Storage) accessStorage(dir string, c *clusterpb.StorageCommand, deadlin
 		s.deps.Log.Info("storage file written", "user", user.GetName(), "path", reply.GetFile().GetPath(),
 			"bytes", reply.GetFile().GetSize())
 	}
+	if user.GetNumber() != 0 && errors.Is(err, fs.ErrPermission) {
+		err = storagedir.ExplainForeign(filepath.Join(dir, c.GetUserDir()), runAs, err)
+	}
 	if joinErr != nil && errors.Is(err, fs.ErrPermission) {
 		err = fmt.Errorf("%w; %w", err, joinErr)
 	}

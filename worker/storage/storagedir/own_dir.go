@@ -3,6 +3,7 @@ package storagedir
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -20,20 +21,20 @@ func MakeOwnDir(dir string) error {
 	}
 	probe, err := os.CreateTemp(dir, ".owner") // a file server may map the account to another one
 	if err != nil {
-		return explainForeign(dir, err)
+		return err
 	}
 	var own, found syscall.Stat_t
 	err = errors.Join(syscall.Fstat(int(probe.Fd()), &own), syscall.Lstat(dir, &found), probe.Close(),
 		os.Remove(probe.Name()))
 	if err == nil && found.Uid != own.Uid {
-		return explainForeign(dir, fmt.Errorf("%s belongs to another account", dir))
+		return fmt.Errorf("%s belongs to another account: %w", dir, fs.ErrPermission)
 	}
 	return err
 }
 
-// explainForeign adds the remedy to an error, if the directory is not that of the caller's account.
-func explainForeign(dir string, err error) error {
-	chown := chownCommand(dir, account.Current())
+// ExplainForeign adds the remedy to a permission error of a user's account, if the user's directory is not its own.
+func ExplainForeign(dir string, runAs *account.Account, err error) error {
+	chown := chownCommand(dir, runAs)
 	if chown == "" {
 		return err
 	}
