@@ -2,7 +2,6 @@ package master
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"time"
 
@@ -27,9 +26,6 @@ const logoutTimeout = 10 * time.Second
 
 // logOut ends a session on all masters, even if the browser does not wait for the response.
 func (m *Master) logOut(ctx context.Context, c *fsm.LogOut) error {
-	if m.fsm.State().CanWrite(c) != nil {
-		return errors.New("an administrator has not yet run clusterctl masters finish-upgrade")
-	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), logoutTimeout)
 	defer cancel()
 	if err := m.quorum.Propose(ctx, c, nil); err != nil {

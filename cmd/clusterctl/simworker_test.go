@@ -159,7 +159,7 @@ func (w *simWorker) open(out chan<- *clusterpb.WorkerMessage) *clusterpb.Hello {
 	h := &clusterpb.Hello{
 		Id: w.hello.Id, Incarnation: w.hello.Incarnation, Host: w.hello.Host, Port: w.hello.Port, Cores: w.hello.Cores,
 		MemoryMb: w.hello.MemoryMb, WebUiUrl: w.hello.WebUiUrl, Homes: w.hello.Homes,
-		Version: "1.2.3", Agent: w.agent, ExactFileTimes: true, GivesJobDirs: true,
+		Version: "1.2.3", Agent: w.agent, Protocol: rpc.Protocol,
 	}
 	for _, e := range w.execs {
 		h.Executors = append(h.Executors, e)

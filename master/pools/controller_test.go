@@ -79,12 +79,8 @@ func (r *rig) Stop(ctx context.Context, _ *fsm.PoolSpec, name, id string) (err e
 }
 
 func withRig(t *testing.T, least int, test func(*rig)) {
-	withRigInFormat(t, fsm.NewestFormat(), least, test)
-}
-
-func withRigInFormat(t *testing.T, format, least int, test func(*rig)) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &rig{Machine: fsmtest.NewInFormat(t, format), t: t, instances: map[string]Status{}}
+		r := &rig{Machine: fsmtest.New(t), t: t, instances: map[string]Status{}}
 		r.Do(&fsm.ConfigurePools{Pools: []fsm.PoolSpec{{Name: "burst", Min: least, Max: 2, IdleAfterMS: 120_000,
 			DataAfterMS: 1_800_000, StartTimeoutMS: 60_000,
 			Worker: fsm.PoolWorker{Cores: 2, MemoryMB: 1024, Releases: []string{fsmtest.Release}}}}}, nil)

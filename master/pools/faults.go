@@ -43,10 +43,7 @@ func (c *Controller) reportProviderFault(ctx context.Context, pool uint64) {
 		}
 	}
 	c.deps.Log.Warn("pool provider failed", "pool", p.Spec.Name, "worker", instance, "error", err)
-	report := &fsm.SetProviderFault{PoolID: pool, Instance: instance, Error: err.Error(), At: now()}
-	if s.CanWrite(report) == nil {
-		c.commit(ctx, report)
-	}
+	c.commit(ctx, &fsm.SetProviderFault{PoolID: pool, Instance: instance, Error: err.Error(), At: now()})
 }
 
 // providerFault returns the error of a pool's last list, or else that of the first instance that does not stop.

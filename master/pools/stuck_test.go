@@ -2,7 +2,6 @@ package pools
 
 import (
 	"errors"
-	"fmt"
 	"testing"
 	"time"
 
@@ -68,20 +67,16 @@ func TestProviderFaultsDelayNoStart(t *testing.T) {
 		{name: "stops hang", stuck: 4 * maxCalls, inject: func(r *rig) { r.stopHangs = true }, want: "deadline"},
 		{name: "list fails", inject: func(r *rig) { r.listErr = errors.New("throttled") }, want: "throttled"},
 	} {
-		for _, format := range []int{fsm.LiveFormat, fsm.NewestFormat()} {
-			t.Run(fmt.Sprintf("%s in format %d", tc.name, format), func(t *testing.T) {
-				withRigInFormat(t, format, 0, func(r *rig) {
-					r.resize(0, tc.stuck+free)
-					r.locked(func() { tc.inject(r) })
-					r.addStuck(tc.stuck)
-					if format > fsm.LiveFormat {
-						r.wantFault(tc.want)
-					}
-					r.submit(free + 1)
-					r.wantStartsAtOnce(free) // the stuck instances count towards the maximum
-				})
+		t.Run(tc.name, func(t *testing.T) {
+			withRig(t, 0, func(r *rig) {
+				r.resize(0, tc.stuck+free)
+				r.locked(func() { tc.inject(r) })
+				r.addStuck(tc.stuck)
+				r.wantFault(tc.want)
+				r.submit(free + 1)
+				r.wantStartsAtOnce(free) // the stuck instances count towards the maximum
 			})
-		}
+		})
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/lib/delay"
+	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -18,19 +19,19 @@ const upgradeHint = "stop the worker, install the masters' version, and start it
 // It is shorter than refusedFor, and than the 5 seconds for which a worker waits for the response.
 const rejectionPause = 4 * time.Second
 
-// checkVersion rejects a worker that is older than 0.9.0. After the code FailedPrecondition, such a worker keeps its
-// processes running.
+// checkVersion rejects a worker that is older than the previous release. After the code FailedPrecondition, such a
+// worker keeps its processes running.
 func (m *Manager) checkVersion(ctx context.Context, h *clusterpb.Hello) error {
-	if h.GetExactFileTimes() {
+	if rpc.ProtocolOf(h) >= rpc.OldestProtocol {
 		return nil
 	}
-	if m.refused.add(h.GetId(), "their version is older than 0.9.0: "+upgradeHint) {
-		m.deps.Log.Warn("worker refused, it is older than 0.9.0", "worker", h.GetId(), "version", h.GetVersion(),
+	if m.refused.add(h.GetId(), "their version is older than 0.10.0: "+upgradeHint) {
+		m.deps.Log.Warn("worker refused, it is older than 0.10.0", "worker", h.GetId(), "version", h.GetVersion(),
 			"hint", upgradeHint)
 	} else {
 		delay.For(ctx, rejectionPause)
 	}
-	return status.Errorf(codes.FailedPrecondition, "worker %s is older than 0.9.0: %s", h.GetId(), upgradeHint)
+	return status.Errorf(codes.FailedPrecondition, "worker %s is older than 0.10.0: %s", h.GetId(), upgradeHint)
 }
 
 // Protocol returns the protocol of a Firesteel worker that has a session with this leader; see

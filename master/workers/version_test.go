@@ -15,12 +15,12 @@ func TestOlderWorkerIsRejectedAndListed(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		x := newRecordedTerm(t)
-		if err := x.checkVersion(t.Context(), &clusterpb.Hello{Id: "new", ExactFileTimes: true}); err != nil {
-			t.Errorf("a worker of 0.9.0 is rejected: %v", err)
+		if err := x.checkVersion(t.Context(), &clusterpb.Hello{Id: "new", GivesJobDirs: true}); err != nil {
+			t.Errorf("a worker of 0.10.0 is rejected: %v", err)
 		}
 		for _, wantPause := range []time.Duration{0, rejectionPause} {
 			began := time.Now()
-			err := x.checkVersion(t.Context(), &clusterpb.Hello{Id: "old"})
+			err := x.checkVersion(t.Context(), &clusterpb.Hello{Id: "old", ExactFileTimes: true})
 			if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), upgradeHint) {
 				t.Errorf("error = %v, want FailedPrecondition with the upgrade step", err)
 			}

@@ -22,9 +22,6 @@ func (m *Manager) StopDrained(ctx context.Context) {
 
 func (m *Manager) stopDrained(ctx context.Context) {
 	s := m.deps.State()
-	if s.CanWrite(&fsm.StopDrainedServer{}) != nil {
-		return
-	}
 	for d := range s.Servers() {
 		if !s.IdleOnDrainedWorker(d) || !m.yieldsToDrain(ctx, s, d) {
 			continue

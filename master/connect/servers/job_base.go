@@ -26,16 +26,15 @@ func runOf(s *fsm.State, server Server) *fsm.Driver {
 }
 
 // keepsServerBase reports whether a run has a job directory, but files of Spark in its server's directory.
-func (m *Manager) keepsServerBase(s *fsm.State, run *fsm.Driver) bool {
-	isFormerRule := s.HasFormerDefaults() && !s.CreatedWithJobBase()
+func (m *Manager) keepsServerBase(run *fsm.Driver) bool {
 	isPinned := m.startOf(run).properties[appconf.PathBaseKey] == driverspec.ServerBase
-	return isFormerRule || isPinned || run.Client.KeepsServerBase
+	return isPinned || run.Client.KeepsServerBase
 }
 
 // leavesServerDir reports whether a server is known to resolve relative paths in the directory of its job.
 func (m *Manager) leavesServerDir(s *fsm.State, server Server) bool {
 	run := runOf(s, server)
-	return run != nil && !m.keepsServerBase(s, run) && !driverspec.RunsInServerDir(m.startOf(run).properties)
+	return run != nil && !m.keepsServerBase(run) && !driverspec.RunsInServerDir(m.startOf(run).properties)
 }
 
 // enterJobDir sets the base of relative paths in a job's session, which must have the job's files
@@ -47,7 +46,7 @@ func (m *Manager) enterJobDir(c *session, server Server, ofBuilder map[string]st
 	if run == nil {
 		return nil
 	}
-	if err := c.set(storage.ScriptProperty, run.Program); err != nil || m.keepsServerBase(s, run) {
+	if err := c.set(storage.ScriptProperty, run.Program); err != nil || m.keepsServerBase(run) {
 		return err
 	}
 	// The worker decides whether a script without a project has a job directory.

@@ -200,7 +200,7 @@ func (c *Controller) skipUselessGrace(s *fsm.State, claims []fsm.Claim) {
 			a, _ := s.App(v.AppID)
 			_, reportsLoss := c.deps.Activity.Loss(e)
 			mayHaveUnreportedBlocks := !s.OfIdleServer(a) || mayReceiveBlocks(s, a)
-			if reportsLoss && protects(s) && mayHaveUnreportedBlocks {
+			if reportsLoss && mayHaveUnreportedBlocks {
 				continue
 			}
 			r, known := c.deps.Activity.Executor(e)

@@ -37,16 +37,13 @@ func recordLosses(ctx context.Context, d Deps) {
 			c.Executors = append(c.Executors, fsm.ExecutorLoss{AppID: e.AppID, ID: e.ID, Loss: loss})
 		}
 	}
-	if len(c.Executors) == 0 || !protects(s) {
+	if len(c.Executors) == 0 {
 		return
 	}
 	if err := d.Propose(ctx, c, nil); err != nil && ctx.Err() == nil {
 		d.Log.Warn("protection of executors not committed, retrying", "error", err)
 	}
 }
-
-// protects reports whether the state format can record that an executor is protected.
-func protects(s *fsm.State) bool { return s.CanWrite(&fsm.SetLosses{}) == nil }
 
 // isAskedToLeave reports whether an operator, a termination notice or its own application has decommissioned an
 // executor. Preemption and a pool that only shrinks take nothing that is protected.
@@ -79,7 +76,7 @@ const (
 // Nothing is awaited from a worker that does not measure.
 func (c *Controller) knowsLoss(s *fsm.State, e *fsm.Executor, afterMS int64) bool {
 	w, _ := s.Worker(e.WorkerID)
-	if w.Kind == fsm.WorkerJVM || !protects(s) {
+	if w.Kind == fsm.WorkerJVM {
 		return true
 	}
 	received, measures := c.deps.Activity.LastReport(w.ID)

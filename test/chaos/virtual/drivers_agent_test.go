@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/internal/job/lease"
+	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/worker/launch"
 	workerprocess "github.com/firesteel/firesteel/worker/process"
@@ -122,7 +123,7 @@ func (a *driverAgent) Hello() *clusterpb.Hello {
 		Id: a.id, Incarnation: a.incarnation, Host: a.addr, Port: a.port, Cores: a.f.settings.cores, MemoryMb: 4096,
 		Homes: []*clusterpb.SparkHome{{Build: build}}, SeenTerm: a.terms.Highest(),
 		DriverLeaseMs: a.f.settings.promise().Milliseconds(), Agent: a.info,
-		ExactFileTimes: true, GivesJobDirs: true, Executors: a.listExecutors(),
+		Protocol: rpc.Protocol, Executors: a.listExecutors(),
 	}
 	a.f.mu.Lock()
 	for _, run := range a.earlierExits {

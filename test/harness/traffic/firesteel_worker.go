@@ -13,6 +13,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/job/lease"
+	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/spark/releases"
 	"github.com/firesteel/firesteel/spark/rpcenv"
@@ -137,7 +138,7 @@ func (c firesteelCommands) Hello() *clusterpb.Hello {
 		Cores: int32(w.config.Cores), MemoryMb: workerMemory, SeenTerm: w.terms.Highest(),
 		Homes: []*clusterpb.SparkHome{{Version: version, Build: releases.Label(w.config.Table.Build(), version)},
 			{Version: version, Build: releases.AnySpark}},
-		Executors: slices.Collect(maps.Values(w.executors)), ExactFileTimes: true, GivesJobDirs: true,
+		Executors: slices.Collect(maps.Values(w.executors)), Protocol: rpc.Protocol,
 	}
 }
 
