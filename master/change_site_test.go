@@ -42,7 +42,6 @@ func newChangeSite(t *testing.T, k changedKind) *changeSite {
 	c.must(nil, err)
 	side := workerSide(t)
 	hello := helloOf(side, "w1")
-	hello.DeliversSecrets, hello.AppliesCatalogs, hello.LeasesDrivers, hello.RunsConnectClients = true, true, true, true
 	hello.Cores, hello.MemoryMb = 64, 1<<17
 	c.worker = sessionOn(t, conn, side, hello)
 	c.worker.welcome()

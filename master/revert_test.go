@@ -31,7 +31,7 @@ type revertible struct {
 func newRevertible(t *testing.T, change func(*Config)) *revertible {
 	r := &revertible{t: t, cfg: testConfig(t, "m1", t.TempDir()), side: workerSide(t), snapshot: t.TempDir()}
 	r.hello = helloOf(r.side, "w1")
-	r.hello.LeasesDrivers, r.hello.DriverLeaseMs = true, 60_000
+	r.hello.DriverLeaseMs = 60_000
 	change(&r.cfg)
 	r.boot()
 	return r

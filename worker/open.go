@@ -74,7 +74,7 @@ func (w *Worker) open(ctx context.Context) (err error) {
 		Masters: w.client, Executors: w.executors, Drivers: w.drivers, EarlierRuns: w.workspace.EarlierRuns})
 	w.examiner = examine.New(examine.Deps{Host: w.host(), Storage: w.storage, Disks: w.disks,
 		ClassData: w.caches.ClassData, SavedTables: w.workspace.SavedTables, Protections: w.isolation.Protections,
-		OlderProcesses: w.olderProcesses, Send: w.outbox.Put, Go: w.run})
+		Send: w.outbox.Put, Go: w.run})
 	w.session = &session.Session{Log: w.log, Worker: commands{w}, Terms: &w.terms, Outbox: w.outbox, Lease: w.lease,
 		Usage: w.meter.Last, Dial: w.client.Dial, LeaderTerm: w.leaderTerm, Storage: w.storage.Handle,
 		Marked: w.data.SetLogMark}

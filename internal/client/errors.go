@@ -32,10 +32,6 @@ func (e notSentError) Unwrap() error { return e.error }
 // that it certainly had no effect.
 func NotSent(err error) bool { return errors.As(err, new(notSentError)) }
 
-// ErrOldMasters is the error for a request that masters before 0.9.0 would carry out only in part.
-var ErrOldMasters = errors.New("the masters are older than 0.9.0, or their upgrade to it is not finished: see " +
-	"docs/operations/upgrade-from-earlier.md")
-
 // Failure is the reason why one master did not serve a request.
 type Failure struct {
 	Address string

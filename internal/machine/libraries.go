@@ -11,7 +11,7 @@ import (
 
 // libraries describes the libraries in the Spark homes, and the defaults that concern them.
 func (c *Config) libraries() *clusterpb.LibraryReport {
-	out := &clusterpb.LibraryReport{GroupCatalogs: true}
+	out := &clusterpb.LibraryReport{}
 	for _, home := range c.Homes {
 		versions, problems := libraries.Inspect(filepath.Join(home.GetDir(), "jars"), home.GetVersion(),
 			home.GetScala())

@@ -18,6 +18,7 @@ import (
 	"github.com/firesteel/firesteel/internal/view"
 	"github.com/firesteel/firesteel/master/quorum/replay"
 	"github.com/firesteel/firesteel/master/secrets"
+	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/access"
 	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
@@ -98,10 +99,11 @@ func (s *Server) PutCatalog(ctx context.Context, r *clusterpb.PutCatalogRequest)
 	if err := state.CheckCatalog(put); err != nil {
 		return nil, s.status(err, given.GetName())
 	}
-	if r.GetDryRun() {
-		return &clusterpb.PutCatalogReply{SetsSecrets: true}, nil // without it, clusterctl assumes older masters
-	}
 	reply := &clusterpb.PutCatalogReply{}
+	if r.GetDryRun() {
+		rpc.SetFormerFlags(reply)
+		return reply, nil
+	}
 	replay.Expect(ctx, reply)
 	if err := s.Propose(ctx, put, nil); err != nil {
 		return nil, s.status(err, given.GetName())

@@ -11,7 +11,7 @@ import (
 // maxTaskResources limits the kinds of custom resources that a job's record has.
 const maxTaskResources = 64
 
-// requirementsOf returns what one task of a job needs; nil if the client is too old to report that.
+// requirementsOf returns what one task of a job needs; nil if the request does not state that.
 func requirementsOf(r *clusterpb.SubmitJobRequest) ([]fsm.Requirement, error) {
 	task := fsm.Requirement{Cores: int(r.GetTaskCores()), HeapMB: int(r.GetTaskMemoryMb())}
 	isValid := task.Cores >= 0 && len(r.GetTaskResources()) <= maxTaskResources

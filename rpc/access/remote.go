@@ -62,8 +62,7 @@ func (m *Remote) CheckRead(ctx context.Context, appID, runID string) error {
 }
 
 func (m *Remote) ask(ctx context.Context, credential, appID, runID string) (*clusterpb.Person, error) {
-	p, err := m.Ask(ctx, &clusterpb.IdentifyRequest{Credential: credential, ChecksReaders: true, AppId: appID,
-		RunId: runID})
+	p, err := m.Ask(ctx, &clusterpb.IdentifyRequest{Credential: credential, AppId: appID, RunId: runID})
 	if code := status.Code(err); code == codes.Unavailable || code == codes.DeadlineExceeded {
 		return nil, fmt.Errorf("%w: %w", ErrUnchecked, err)
 	}

@@ -61,7 +61,7 @@ func TestWorkerKnowsOfARevocationAtOnce(t *testing.T) {
 	granted, failure := map[access]bool{}, error(nil)
 	r := Remote{Ask: func(_ context.Context, q *clusterpb.IdentifyRequest) (*clusterpb.Person, error) {
 		p := managed(q.GetCredential(), fsm.RoleSubmitter).Person("cluster")
-		p.MayRead = q.GetChecksReaders() && granted[access{q.GetCredential(), q.GetAppId(), q.GetRunId()}]
+		p.MayRead = granted[access{q.GetCredential(), q.GetAppId(), q.GetRunId()}]
 		return p, failure
 	}}
 	check := func(a access, want error) {

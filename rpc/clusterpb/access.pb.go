@@ -64,8 +64,6 @@ func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
 type IdentifyRequest struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Credential string                 `protobuf:"bytes,1,opt,name=credential,proto3" json:"credential,omitempty"`
-	// The worker enforces Person.restricted. Every worker sets it, because masters of 0.9.0 read it.
-	ChecksReaders bool `protobuf:"varint,80,opt,name=checks_readers,json=checksReaders,proto3" json:"checks_readers,omitempty"`
 	// An application or a run of a driver, for Person.may_read.
 	AppId         string `protobuf:"bytes,81,opt,name=app_id,json=appId,proto3" json:"app_id,omitempty"`
 	RunId         string `protobuf:"bytes,82,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
@@ -108,13 +106,6 @@ func (x *IdentifyRequest) GetCredential() string {
 		return x.Credential
 	}
 	return ""
-}
-
-func (x *IdentifyRequest) GetChecksReaders() bool {
-	if x != nil {
-		return x.ChecksReaders
-	}
-	return false
 }
 
 func (x *IdentifyRequest) GetAppId() string {
@@ -695,14 +686,13 @@ var File_rpc_clusterpb_access_proto protoreflect.FileDescriptor
 const file_rpc_clusterpb_access_proto_rawDesc = "" +
 	"\n" +
 	"\x1arpc/clusterpb/access.proto\x12\x14firesteel.cluster.v1\x1a\x19rpc/clusterpb/admin.proto\"\x0f\n" +
-	"\rWhoAmIRequest\"\x86\x01\n" +
+	"\rWhoAmIRequest\"e\n" +
 	"\x0fIdentifyRequest\x12\x1e\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\tR\n" +
-	"credential\x12%\n" +
-	"\x0echecks_readers\x18P \x01(\bR\rchecksReaders\x12\x15\n" +
+	"credential\x12\x15\n" +
 	"\x06app_id\x18Q \x01(\tR\x05appId\x12\x15\n" +
-	"\x06run_id\x18R \x01(\tR\x05runId\"\xd8\x01\n" +
+	"\x06run_id\x18R \x01(\tR\x05runIdJ\x04\bP\x10Q\"\xd8\x01\n" +
 	"\x06Person\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x16\n" +

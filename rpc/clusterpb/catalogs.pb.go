@@ -234,7 +234,7 @@ type PutCatalogRequest struct {
 	DryRun bool `protobuf:"varint,2,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	// Secrets that a dry run treats as present.
 	PlannedSecrets []string `protobuf:"bytes,3,rep,name=planned_secrets,json=plannedSecrets,proto3" json:"planned_secrets,omitempty"`
-	// Secrets of the group to set together with the catalog, by name. See PutCatalogReply.sets_secrets.
+	// Secrets of the group to set together with the catalog, by name.
 	SecretValues  map[string][]byte `protobuf:"bytes,4,rep,name=secret_values,json=secretValues,proto3" json:"secret_values,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -302,7 +302,7 @@ type PutCatalogReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The members of the group who do not get the catalog by default, although it is the group's default.
 	OtherDefaultUsers []string `protobuf:"bytes,1,rep,name=other_default_users,json=otherDefaultUsers,proto3" json:"other_default_users,omitempty"`
-	// Of a dry run: secret_values can be used. Otherwise the client must set those secrets first.
+	// Only for clusterctl 0.10.0, see rpc.SetFormerFlags.
 	SetsSecrets   bool `protobuf:"varint,2,opt,name=sets_secrets,json=setsSecrets,proto3" json:"sets_secrets,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -3758,27 +3758,10 @@ type Hello struct {
 	ShuffleService bool `protobuf:"varint,180,opt,name=shuffle_service,json=shuffleService,proto3" json:"shuffle_service,omitempty"`
 	// The highest number of a managed user whose work it has ever launched. A restored state may not have that user.
 	HighestUserNumber uint32 `protobuf:"varint,210,opt,name=highest_user_number,json=highestUserNumber,proto3" json:"highest_user_number,omitempty"`
-	// Every worker sets delivers_secrets, leases_drivers, runs_connect_clients, applies_catalogs, session_python,
-	// job_files and exact_file_times, because masters of 0.9.0 read them.
-	//
-	// It gives processes the secret_variables of their launch commands.
-	DeliversSecrets bool `protobuf:"varint,300,opt,name=delivers_secrets,json=deliversSecrets,proto3" json:"delivers_secrets,omitempty"`
-	// It obeys LaunchDriver.leased.
-	LeasesDrivers bool `protobuf:"varint,330,opt,name=leases_drivers,json=leasesDrivers,proto3" json:"leases_drivers,omitempty"`
-	// It understands LaunchDriver.connect_token.
-	RunsConnectClients bool `protobuf:"varint,310,opt,name=runs_connect_clients,json=runsConnectClients,proto3" json:"runs_connect_clients,omitempty"`
-	// It understands LaunchDriver.catalogs.
-	AppliesCatalogs bool `protobuf:"varint,85,opt,name=applies_catalogs,json=appliesCatalogs,proto3" json:"applies_catalogs,omitempty"`
-	// It gives each session of a Connect server its own Python environment.
-	SessionPython bool `protobuf:"varint,96,opt,name=session_python,json=sessionPython,proto3" json:"session_python,omitempty"`
 	// Identifies the stored settings with which it has started.
 	SettingsDigest string `protobuf:"bytes,97,opt,name=settings_digest,json=settingsDigest,proto3" json:"settings_digest,omitempty"`
-	// It supports lasting job directories, and the reads and writes of StorageCommand.
-	JobFiles bool `protobuf:"varint,337,opt,name=job_files,json=jobFiles,proto3" json:"job_files,omitempty"`
-	// It understands LaunchDriver.has_job_dir and server_dir.
-	GivesJobDirs bool `protobuf:"varint,480,opt,name=gives_job_dirs,json=givesJobDirs,proto3" json:"gives_job_dirs,omitempty"`
-	// It reads the times of a job directory's files with fractions of a second. The leader rejects a worker without it,
-	// which is older than 0.9.0.
+	// Both are only for the masters and workers of 0.10.0, see rpc.SetFormerFlags and rpc.ProtocolOf.
+	GivesJobDirs   bool `protobuf:"varint,480,opt,name=gives_job_dirs,json=givesJobDirs,proto3" json:"gives_job_dirs,omitempty"`
 	ExactFileTimes bool `protobuf:"varint,410,opt,name=exact_file_times,json=exactFileTimes,proto3" json:"exact_file_times,omitempty"`
 	// Ends of drivers that earlier worker processes have stored on this disk, and that no leader has acknowledged. The
 	// leader commits them before it registers this worker, and responds to each with a DriverAck.
@@ -4029,53 +4012,11 @@ func (x *Hello) GetHighestUserNumber() uint32 {
 	return 0
 }
 
-func (x *Hello) GetDeliversSecrets() bool {
-	if x != nil {
-		return x.DeliversSecrets
-	}
-	return false
-}
-
-func (x *Hello) GetLeasesDrivers() bool {
-	if x != nil {
-		return x.LeasesDrivers
-	}
-	return false
-}
-
-func (x *Hello) GetRunsConnectClients() bool {
-	if x != nil {
-		return x.RunsConnectClients
-	}
-	return false
-}
-
-func (x *Hello) GetAppliesCatalogs() bool {
-	if x != nil {
-		return x.AppliesCatalogs
-	}
-	return false
-}
-
-func (x *Hello) GetSessionPython() bool {
-	if x != nil {
-		return x.SessionPython
-	}
-	return false
-}
-
 func (x *Hello) GetSettingsDigest() string {
 	if x != nil {
 		return x.SettingsDigest
 	}
 	return ""
-}
-
-func (x *Hello) GetJobFiles() bool {
-	if x != nil {
-		return x.JobFiles
-	}
-	return false
 }
 
 func (x *Hello) GetGivesJobDirs() bool {
@@ -6065,7 +6006,7 @@ type LaunchDriver struct {
 	EarlierOutput *JobOutput `protobuf:"bytes,411,opt,name=earlier_output,json=earlierOutput,proto3" json:"earlier_output,omitempty"`
 	// A failure of this scheduled run is retried.
 	Retried bool `protobuf:"varint,412,opt,name=retried,proto3" json:"retried,omitempty"`
-	// Of a Spark driver: neither the leader nor any connected worker is older than 0.9.0.
+	// Only for the workers of 0.10.0, see rpc.SetFormerFlags.
 	ExactFileTimes bool `protobuf:"varint,413,opt,name=exact_file_times,json=exactFileTimes,proto3" json:"exact_file_times,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -6746,7 +6687,7 @@ type MachineReport struct {
 	// Unset without ExamineMachine.owners.
 	ForeignDirs *ForeignDirs   `protobuf:"bytes,600,opt,name=foreign_dirs,json=foreignDirs,proto3" json:"foreign_dirs,omitempty"`
 	Libraries   *LibraryReport `protobuf:"bytes,90,opt,name=libraries,proto3" json:"libraries,omitempty"`
-	// Unset for masters, for workers of 0.9.0, and if the worker's supervisor does not respond.
+	// Only for clusterctl 0.10.0, see rpc.SetFormerFlags.
 	OlderProcesses *OlderProcesses `protobuf:"bytes,210,opt,name=older_processes,json=olderProcesses,proto3" json:"older_processes,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -6999,11 +6940,9 @@ func (x *MachineReport) GetOlderProcesses() *OlderProcesses {
 	return nil
 }
 
-// OlderProcesses lists the live processes of a worker that a release before 0.9.0 has started.
+// OlderProcesses has no content.
 type OlderProcesses struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Supervisor    bool                   `protobuf:"varint,1,opt,name=supervisor,proto3" json:"supervisor,omitempty"`
-	Drivers       []*OlderDriver         `protobuf:"bytes,2,rep,name=drivers,proto3" json:"drivers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7038,74 +6977,6 @@ func (*OlderProcesses) Descriptor() ([]byte, []int) {
 	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{86}
 }
 
-func (x *OlderProcesses) GetSupervisor() bool {
-	if x != nil {
-		return x.Supervisor
-	}
-	return false
-}
-
-func (x *OlderProcesses) GetDrivers() []*OlderDriver {
-	if x != nil {
-		return x.Drivers
-	}
-	return nil
-}
-
-// OlderDriver is a driver among OlderProcesses.
-type OlderDriver struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// The kind of an on-demand server, such as "connect". Empty for other drivers.
-	ServiceKind   string `protobuf:"bytes,2,opt,name=service_kind,json=serviceKind,proto3" json:"service_kind,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *OlderDriver) Reset() {
-	*x = OlderDriver{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[87]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *OlderDriver) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*OlderDriver) ProtoMessage() {}
-
-func (x *OlderDriver) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[87]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use OlderDriver.ProtoReflect.Descriptor instead.
-func (*OlderDriver) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{87}
-}
-
-func (x *OlderDriver) GetId() string {
-	if x != nil {
-		return x.Id
-	}
-	return ""
-}
-
-func (x *OlderDriver) GetServiceKind() string {
-	if x != nil {
-		return x.ServiceKind
-	}
-	return ""
-}
-
 // LibraryReport describes the connectors and table formats of a host.
 type LibraryReport struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -7114,7 +6985,7 @@ type LibraryReport struct {
 	IoEncryption bool `protobuf:"varint,2,opt,name=io_encryption,json=ioEncryption,proto3" json:"io_encryption,omitempty"`
 	// The host's Spark defaults select Comet's shuffle manager.
 	CometShuffle bool `protobuf:"varint,3,opt,name=comet_shuffle,json=cometShuffle,proto3" json:"comet_shuffle,omitempty"`
-	// The drivers of the host can open a team catalog in a group's directory. Those of 0.9.0 cannot.
+	// Only for clusterctl 0.10.0, see rpc.SetFormerFlags.
 	GroupCatalogs bool `protobuf:"varint,4,opt,name=group_catalogs,json=groupCatalogs,proto3" json:"group_catalogs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -7122,7 +6993,7 @@ type LibraryReport struct {
 
 func (x *LibraryReport) Reset() {
 	*x = LibraryReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[88]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7134,7 +7005,7 @@ func (x *LibraryReport) String() string {
 func (*LibraryReport) ProtoMessage() {}
 
 func (x *LibraryReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[88]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7147,7 +7018,7 @@ func (x *LibraryReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LibraryReport.ProtoReflect.Descriptor instead.
 func (*LibraryReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{88}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *LibraryReport) GetHomes() []*HomeLibraries {
@@ -7194,7 +7065,7 @@ type HomeLibraries struct {
 
 func (x *HomeLibraries) Reset() {
 	*x = HomeLibraries{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[89]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7206,7 +7077,7 @@ func (x *HomeLibraries) String() string {
 func (*HomeLibraries) ProtoMessage() {}
 
 func (x *HomeLibraries) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[89]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7219,7 +7090,7 @@ func (x *HomeLibraries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HomeLibraries.ProtoReflect.Descriptor instead.
 func (*HomeLibraries) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{89}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *HomeLibraries) GetSpark() *InstalledSpark {
@@ -7265,7 +7136,7 @@ type PortConnections struct {
 
 func (x *PortConnections) Reset() {
 	*x = PortConnections{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[90]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7277,7 +7148,7 @@ func (x *PortConnections) String() string {
 func (*PortConnections) ProtoMessage() {}
 
 func (x *PortConnections) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[90]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7290,7 +7161,7 @@ func (x *PortConnections) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortConnections.ProtoReflect.Descriptor instead.
 func (*PortConnections) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{90}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *PortConnections) GetPort() string {
@@ -7339,7 +7210,7 @@ type StorageReport struct {
 
 func (x *StorageReport) Reset() {
 	*x = StorageReport{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[91]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7351,7 +7222,7 @@ func (x *StorageReport) String() string {
 func (*StorageReport) ProtoMessage() {}
 
 func (x *StorageReport) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[91]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7364,7 +7235,7 @@ func (x *StorageReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StorageReport.ProtoReflect.Descriptor instead.
 func (*StorageReport) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{91}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *StorageReport) GetDir() string {
@@ -7416,7 +7287,7 @@ type Protection struct {
 
 func (x *Protection) Reset() {
 	*x = Protection{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[92]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7428,7 +7299,7 @@ func (x *Protection) String() string {
 func (*Protection) ProtoMessage() {}
 
 func (x *Protection) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[92]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7441,7 +7312,7 @@ func (x *Protection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Protection.ProtoReflect.Descriptor instead.
 func (*Protection) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{92}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Protection) GetName() string {
@@ -7484,7 +7355,7 @@ type ClassDataArchive struct {
 
 func (x *ClassDataArchive) Reset() {
 	*x = ClassDataArchive{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[93]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7496,7 +7367,7 @@ func (x *ClassDataArchive) String() string {
 func (*ClassDataArchive) ProtoMessage() {}
 
 func (x *ClassDataArchive) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[93]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7509,7 +7380,7 @@ func (x *ClassDataArchive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClassDataArchive.ProtoReflect.Descriptor instead.
 func (*ClassDataArchive) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{93}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ClassDataArchive) GetSparkVersion() string {
@@ -7569,7 +7440,7 @@ type InstalledSpark struct {
 
 func (x *InstalledSpark) Reset() {
 	*x = InstalledSpark{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[94]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7581,7 +7452,7 @@ func (x *InstalledSpark) String() string {
 func (*InstalledSpark) ProtoMessage() {}
 
 func (x *InstalledSpark) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[94]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7594,7 +7465,7 @@ func (x *InstalledSpark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstalledSpark.ProtoReflect.Descriptor instead.
 func (*InstalledSpark) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{94}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *InstalledSpark) GetVersion() string {
@@ -7643,7 +7514,7 @@ type Disk struct {
 
 func (x *Disk) Reset() {
 	*x = Disk{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[95]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7655,7 +7526,7 @@ func (x *Disk) String() string {
 func (*Disk) ProtoMessage() {}
 
 func (x *Disk) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[95]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7668,7 +7539,7 @@ func (x *Disk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Disk.ProtoReflect.Descriptor instead.
 func (*Disk) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{95}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Disk) GetPurpose() string {
@@ -7733,7 +7604,7 @@ type Program struct {
 
 func (x *Program) Reset() {
 	*x = Program{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[96]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7745,7 +7616,7 @@ func (x *Program) String() string {
 func (*Program) ProtoMessage() {}
 
 func (x *Program) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[96]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7758,7 +7629,7 @@ func (x *Program) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Program.ProtoReflect.Descriptor instead.
 func (*Program) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{96}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *Program) GetPath() string {
@@ -7805,7 +7676,7 @@ type Dialed struct {
 
 func (x *Dialed) Reset() {
 	*x = Dialed{}
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[97]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7817,7 +7688,7 @@ func (x *Dialed) String() string {
 func (*Dialed) ProtoMessage() {}
 
 func (x *Dialed) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[97]
+	mi := &file_rpc_clusterpb_cluster_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7830,7 +7701,7 @@ func (x *Dialed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dialed.ProtoReflect.Descriptor instead.
 func (*Dialed) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{97}
+	return file_rpc_clusterpb_cluster_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *Dialed) GetAddress() string {
@@ -8123,7 +7994,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\rinstallations\x18_ \x01(\v2#.firesteel.cluster.v1.InstallationsH\x00R\rinstallations\x12Q\n" +
 	"\x10no_shuffle_files\x18\xb4\x01 \x01(\v2$.firesteel.cluster.v1.NoShuffleFilesH\x00R\x0enoShuffleFiles\x12?\n" +
 	"\astorage\x18\xc8\x01 \x01(\v2\".firesteel.cluster.v1.StorageReplyH\x00R\astorageB\t\n" +
-	"\amessage\"\x82\x0e\n" +
+	"\amessage\"\xb7\f\n" +
 	"\x05Hello\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x12\n" +
@@ -8157,21 +8028,15 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\rdisk_pressure\x18\xa0\x01 \x01(\tR\fdiskPressure\x12I\n" +
 	"\rinstallations\x18_ \x01(\v2#.firesteel.cluster.v1.InstallationsR\rinstallations\x12(\n" +
 	"\x0fshuffle_service\x18\xb4\x01 \x01(\bR\x0eshuffleService\x12/\n" +
-	"\x13highest_user_number\x18\xd2\x01 \x01(\rR\x11highestUserNumber\x12*\n" +
-	"\x10delivers_secrets\x18\xac\x02 \x01(\bR\x0fdeliversSecrets\x12&\n" +
-	"\x0eleases_drivers\x18\xca\x02 \x01(\bR\rleasesDrivers\x121\n" +
-	"\x14runs_connect_clients\x18\xb6\x02 \x01(\bR\x12runsConnectClients\x12)\n" +
-	"\x10applies_catalogs\x18U \x01(\bR\x0fappliesCatalogs\x12%\n" +
-	"\x0esession_python\x18` \x01(\bR\rsessionPython\x12'\n" +
-	"\x0fsettings_digest\x18a \x01(\tR\x0esettingsDigest\x12\x1c\n" +
-	"\tjob_files\x18\xd1\x02 \x01(\bR\bjobFiles\x12%\n" +
+	"\x13highest_user_number\x18\xd2\x01 \x01(\rR\x11highestUserNumber\x12'\n" +
+	"\x0fsettings_digest\x18a \x01(\tR\x0esettingsDigest\x12%\n" +
 	"\x0egives_job_dirs\x18\xe0\x03 \x01(\bR\fgivesJobDirs\x12)\n" +
 	"\x10exact_file_times\x18\x9a\x03 \x01(\bR\x0eexactFileTimes\x12G\n" +
 	"\rearlier_exits\x18A \x03(\v2\".firesteel.cluster.v1.DriverReportR\fearlierExits\x128\n" +
 	"\blog_mark\x18K \x01(\v2\x1d.firesteel.cluster.v1.LogMarkR\alogMark\x1a]\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x125\n" +
-	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01J\x04\b\f\x10\r\"s\n" +
+	"\x05value\x18\x02 \x01(\v2\x1f.firesteel.cluster.v1.AddressesR\x05value:\x028\x01J\x04\b\f\x10\rJ\x04\bU\x10VJ\x04\b`\x10aJ\x06\b\xac\x02\x10\xad\x02J\x06\b\xb6\x02\x10\xb7\x02J\x06\b\xca\x02\x10\xcb\x02J\x06\b\xd1\x02\x10\xd2\x02\"s\n" +
 	"\aLogMark\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x14\n" +
@@ -8438,15 +8303,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\x0estorage_writes\x18\xc9\x01 \x01(\v2#.firesteel.cluster.v1.StorageWritesR\rstorageWrites\x12E\n" +
 	"\fforeign_dirs\x18\xd8\x04 \x01(\v2!.firesteel.cluster.v1.ForeignDirsR\vforeignDirs\x12A\n" +
 	"\tlibraries\x18Z \x01(\v2#.firesteel.cluster.v1.LibraryReportR\tlibraries\x12N\n" +
-	"\x0folder_processes\x18\xd2\x01 \x01(\v2$.firesteel.cluster.v1.OlderProcessesR\x0eolderProcesses\"m\n" +
-	"\x0eOlderProcesses\x12\x1e\n" +
-	"\n" +
-	"supervisor\x18\x01 \x01(\bR\n" +
-	"supervisor\x12;\n" +
-	"\adrivers\x18\x02 \x03(\v2!.firesteel.cluster.v1.OlderDriverR\adrivers\"@\n" +
-	"\vOlderDriver\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\x12!\n" +
-	"\fservice_kind\x18\x02 \x01(\tR\vserviceKind\"\xbb\x01\n" +
+	"\x0folder_processes\x18\xd2\x01 \x01(\v2$.firesteel.cluster.v1.OlderProcessesR\x0eolderProcesses\"\x1c\n" +
+	"\x0eOlderProcessesJ\x04\b\x01\x10\x02J\x04\b\x02\x10\x03\"\xbb\x01\n" +
 	"\rLibraryReport\x129\n" +
 	"\x05homes\x18\x01 \x03(\v2#.firesteel.cluster.v1.HomeLibrariesR\x05homes\x12#\n" +
 	"\rio_encryption\x18\x02 \x01(\bR\fioEncryption\x12#\n" +
@@ -8568,7 +8426,7 @@ func file_rpc_clusterpb_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_rpc_clusterpb_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_rpc_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 105)
+var file_rpc_clusterpb_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 104)
 var file_rpc_clusterpb_cluster_proto_goTypes = []any{
 	(ExecutorState)(0),                // 0: firesteel.cluster.v1.ExecutorState
 	(DriverState)(0),                  // 1: firesteel.cluster.v1.DriverState
@@ -8661,36 +8519,35 @@ var file_rpc_clusterpb_cluster_proto_goTypes = []any{
 	(*ExamineMachine)(nil),            // 88: firesteel.cluster.v1.ExamineMachine
 	(*MachineReport)(nil),             // 89: firesteel.cluster.v1.MachineReport
 	(*OlderProcesses)(nil),            // 90: firesteel.cluster.v1.OlderProcesses
-	(*OlderDriver)(nil),               // 91: firesteel.cluster.v1.OlderDriver
-	(*LibraryReport)(nil),             // 92: firesteel.cluster.v1.LibraryReport
-	(*HomeLibraries)(nil),             // 93: firesteel.cluster.v1.HomeLibraries
-	(*PortConnections)(nil),           // 94: firesteel.cluster.v1.PortConnections
-	(*StorageReport)(nil),             // 95: firesteel.cluster.v1.StorageReport
-	(*Protection)(nil),                // 96: firesteel.cluster.v1.Protection
-	(*ClassDataArchive)(nil),          // 97: firesteel.cluster.v1.ClassDataArchive
-	(*InstalledSpark)(nil),            // 98: firesteel.cluster.v1.InstalledSpark
-	(*Disk)(nil),                      // 99: firesteel.cluster.v1.Disk
-	(*Program)(nil),                   // 100: firesteel.cluster.v1.Program
-	(*Dialed)(nil),                    // 101: firesteel.cluster.v1.Dialed
-	nil,                               // 102: firesteel.cluster.v1.Hello.ResourcesEntry
-	nil,                               // 103: firesteel.cluster.v1.StoredSettings.ValuesEntry
-	nil,                               // 104: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
-	nil,                               // 105: firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
-	nil,                               // 106: firesteel.cluster.v1.LaunchDriver.ResourcesEntry
-	nil,                               // 107: firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
-	nil,                               // 108: firesteel.cluster.v1.HomeLibraries.VersionsEntry
-	(*Restarting)(nil),                // 109: firesteel.cluster.v1.Restarting
-	(*ReloadRefused)(nil),             // 110: firesteel.cluster.v1.ReloadRefused
-	(*StorageReply)(nil),              // 111: firesteel.cluster.v1.StorageReply
-	(*Agent)(nil),                     // 112: firesteel.cluster.v1.Agent
-	(*WorkerUsage)(nil),               // 113: firesteel.cluster.v1.WorkerUsage
-	(*ReloadAgent)(nil),               // 114: firesteel.cluster.v1.ReloadAgent
-	(*StorageCommand)(nil),            // 115: firesteel.cluster.v1.StorageCommand
-	(*TeamCatalog)(nil),               // 116: firesteel.cluster.v1.TeamCatalog
-	(*StorageUser)(nil),               // 117: firesteel.cluster.v1.StorageUser
-	(*StorageUsage)(nil),              // 118: firesteel.cluster.v1.StorageUsage
-	(*StorageWrites)(nil),             // 119: firesteel.cluster.v1.StorageWrites
-	(*ForeignDirs)(nil),               // 120: firesteel.cluster.v1.ForeignDirs
+	(*LibraryReport)(nil),             // 91: firesteel.cluster.v1.LibraryReport
+	(*HomeLibraries)(nil),             // 92: firesteel.cluster.v1.HomeLibraries
+	(*PortConnections)(nil),           // 93: firesteel.cluster.v1.PortConnections
+	(*StorageReport)(nil),             // 94: firesteel.cluster.v1.StorageReport
+	(*Protection)(nil),                // 95: firesteel.cluster.v1.Protection
+	(*ClassDataArchive)(nil),          // 96: firesteel.cluster.v1.ClassDataArchive
+	(*InstalledSpark)(nil),            // 97: firesteel.cluster.v1.InstalledSpark
+	(*Disk)(nil),                      // 98: firesteel.cluster.v1.Disk
+	(*Program)(nil),                   // 99: firesteel.cluster.v1.Program
+	(*Dialed)(nil),                    // 100: firesteel.cluster.v1.Dialed
+	nil,                               // 101: firesteel.cluster.v1.Hello.ResourcesEntry
+	nil,                               // 102: firesteel.cluster.v1.StoredSettings.ValuesEntry
+	nil,                               // 103: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
+	nil,                               // 104: firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
+	nil,                               // 105: firesteel.cluster.v1.LaunchDriver.ResourcesEntry
+	nil,                               // 106: firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
+	nil,                               // 107: firesteel.cluster.v1.HomeLibraries.VersionsEntry
+	(*Restarting)(nil),                // 108: firesteel.cluster.v1.Restarting
+	(*ReloadRefused)(nil),             // 109: firesteel.cluster.v1.ReloadRefused
+	(*StorageReply)(nil),              // 110: firesteel.cluster.v1.StorageReply
+	(*Agent)(nil),                     // 111: firesteel.cluster.v1.Agent
+	(*WorkerUsage)(nil),               // 112: firesteel.cluster.v1.WorkerUsage
+	(*ReloadAgent)(nil),               // 113: firesteel.cluster.v1.ReloadAgent
+	(*StorageCommand)(nil),            // 114: firesteel.cluster.v1.StorageCommand
+	(*TeamCatalog)(nil),               // 115: firesteel.cluster.v1.TeamCatalog
+	(*StorageUser)(nil),               // 116: firesteel.cluster.v1.StorageUser
+	(*StorageUsage)(nil),              // 117: firesteel.cluster.v1.StorageUsage
+	(*StorageWrites)(nil),             // 118: firesteel.cluster.v1.StorageWrites
+	(*ForeignDirs)(nil),               // 119: firesteel.cluster.v1.ForeignDirs
 }
 var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	8,   // 0: firesteel.cluster.v1.PromiseRequest.servers:type_name -> firesteel.cluster.v1.Server
@@ -8716,22 +8573,22 @@ var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	70,  // 20: firesteel.cluster.v1.WorkerMessage.goodbye:type_name -> firesteel.cluster.v1.Goodbye
 	69,  // 21: firesteel.cluster.v1.WorkerMessage.driver:type_name -> firesteel.cluster.v1.DriverReport
 	89,  // 22: firesteel.cluster.v1.WorkerMessage.machine:type_name -> firesteel.cluster.v1.MachineReport
-	109, // 23: firesteel.cluster.v1.WorkerMessage.restarting:type_name -> firesteel.cluster.v1.Restarting
-	110, // 24: firesteel.cluster.v1.WorkerMessage.reload_refused:type_name -> firesteel.cluster.v1.ReloadRefused
+	108, // 23: firesteel.cluster.v1.WorkerMessage.restarting:type_name -> firesteel.cluster.v1.Restarting
+	109, // 24: firesteel.cluster.v1.WorkerMessage.reload_refused:type_name -> firesteel.cluster.v1.ReloadRefused
 	66,  // 25: firesteel.cluster.v1.WorkerMessage.disk_pressure:type_name -> firesteel.cluster.v1.DiskPressure
 	65,  // 26: firesteel.cluster.v1.WorkerMessage.installations:type_name -> firesteel.cluster.v1.Installations
 	61,  // 27: firesteel.cluster.v1.WorkerMessage.no_shuffle_files:type_name -> firesteel.cluster.v1.NoShuffleFiles
-	111, // 28: firesteel.cluster.v1.WorkerMessage.storage:type_name -> firesteel.cluster.v1.StorageReply
+	110, // 28: firesteel.cluster.v1.WorkerMessage.storage:type_name -> firesteel.cluster.v1.StorageReply
 	62,  // 29: firesteel.cluster.v1.Hello.homes:type_name -> firesteel.cluster.v1.SparkHome
-	102, // 30: firesteel.cluster.v1.Hello.resources:type_name -> firesteel.cluster.v1.Hello.ResourcesEntry
+	101, // 30: firesteel.cluster.v1.Hello.resources:type_name -> firesteel.cluster.v1.Hello.ResourcesEntry
 	64,  // 31: firesteel.cluster.v1.Hello.executors:type_name -> firesteel.cluster.v1.ExecutorReport
 	69,  // 32: firesteel.cluster.v1.Hello.drivers:type_name -> firesteel.cluster.v1.DriverReport
-	112, // 33: firesteel.cluster.v1.Hello.agent:type_name -> firesteel.cluster.v1.Agent
+	111, // 33: firesteel.cluster.v1.Hello.agent:type_name -> firesteel.cluster.v1.Agent
 	65,  // 34: firesteel.cluster.v1.Hello.installations:type_name -> firesteel.cluster.v1.Installations
 	69,  // 35: firesteel.cluster.v1.Hello.earlier_exits:type_name -> firesteel.cluster.v1.DriverReport
 	60,  // 36: firesteel.cluster.v1.Hello.log_mark:type_name -> firesteel.cluster.v1.LogMark
 	0,   // 37: firesteel.cluster.v1.ExecutorReport.state:type_name -> firesteel.cluster.v1.ExecutorState
-	113, // 38: firesteel.cluster.v1.Heartbeat.usage:type_name -> firesteel.cluster.v1.WorkerUsage
+	112, // 38: firesteel.cluster.v1.Heartbeat.usage:type_name -> firesteel.cluster.v1.WorkerUsage
 	1,   // 39: firesteel.cluster.v1.DriverReport.state:type_name -> firesteel.cluster.v1.DriverState
 	84,  // 40: firesteel.cluster.v1.DriverReport.output:type_name -> firesteel.cluster.v1.JobOutput
 	75,  // 41: firesteel.cluster.v1.MasterMessage.welcome:type_name -> firesteel.cluster.v1.Welcome
@@ -8747,95 +8604,94 @@ var file_rpc_clusterpb_cluster_proto_depIdxs = []int32{
 	82,  // 51: firesteel.cluster.v1.MasterMessage.recommission:type_name -> firesteel.cluster.v1.RecommissionWorker
 	72,  // 52: firesteel.cluster.v1.MasterMessage.masters:type_name -> firesteel.cluster.v1.MasterList
 	88,  // 53: firesteel.cluster.v1.MasterMessage.examine:type_name -> firesteel.cluster.v1.ExamineMachine
-	114, // 54: firesteel.cluster.v1.MasterMessage.reload:type_name -> firesteel.cluster.v1.ReloadAgent
-	115, // 55: firesteel.cluster.v1.MasterMessage.storage:type_name -> firesteel.cluster.v1.StorageCommand
+	113, // 54: firesteel.cluster.v1.MasterMessage.reload:type_name -> firesteel.cluster.v1.ReloadAgent
+	114, // 55: firesteel.cluster.v1.MasterMessage.storage:type_name -> firesteel.cluster.v1.StorageCommand
 	60,  // 56: firesteel.cluster.v1.MasterMessage.log_mark:type_name -> firesteel.cluster.v1.LogMark
 	74,  // 57: firesteel.cluster.v1.MasterList.masters:type_name -> firesteel.cluster.v1.MasterAddress
 	73,  // 58: firesteel.cluster.v1.MasterList.settings:type_name -> firesteel.cluster.v1.StoredSettings
-	103, // 59: firesteel.cluster.v1.StoredSettings.values:type_name -> firesteel.cluster.v1.StoredSettings.ValuesEntry
+	102, // 59: firesteel.cluster.v1.StoredSettings.values:type_name -> firesteel.cluster.v1.StoredSettings.ValuesEntry
 	72,  // 60: firesteel.cluster.v1.Welcome.masters:type_name -> firesteel.cluster.v1.MasterList
-	104, // 61: firesteel.cluster.v1.LaunchExecutor.resources:type_name -> firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
+	103, // 61: firesteel.cluster.v1.LaunchExecutor.resources:type_name -> firesteel.cluster.v1.LaunchExecutor.ResourcesEntry
 	77,  // 62: firesteel.cluster.v1.LaunchExecutor.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
-	105, // 63: firesteel.cluster.v1.LaunchExecutor.secret_variables:type_name -> firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
+	104, // 63: firesteel.cluster.v1.LaunchExecutor.secret_variables:type_name -> firesteel.cluster.v1.LaunchExecutor.SecretVariablesEntry
 	0,   // 64: firesteel.cluster.v1.ExecutorAck.state:type_name -> firesteel.cluster.v1.ExecutorState
-	106, // 65: firesteel.cluster.v1.LaunchDriver.resources:type_name -> firesteel.cluster.v1.LaunchDriver.ResourcesEntry
+	105, // 65: firesteel.cluster.v1.LaunchDriver.resources:type_name -> firesteel.cluster.v1.LaunchDriver.ResourcesEntry
 	77,  // 66: firesteel.cluster.v1.LaunchDriver.non_heap:type_name -> firesteel.cluster.v1.NonHeapMemory
-	107, // 67: firesteel.cluster.v1.LaunchDriver.secret_variables:type_name -> firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
-	116, // 68: firesteel.cluster.v1.LaunchDriver.catalogs:type_name -> firesteel.cluster.v1.TeamCatalog
+	106, // 67: firesteel.cluster.v1.LaunchDriver.secret_variables:type_name -> firesteel.cluster.v1.LaunchDriver.SecretVariablesEntry
+	115, // 68: firesteel.cluster.v1.LaunchDriver.catalogs:type_name -> firesteel.cluster.v1.TeamCatalog
 	84,  // 69: firesteel.cluster.v1.LaunchDriver.earlier_output:type_name -> firesteel.cluster.v1.JobOutput
-	117, // 70: firesteel.cluster.v1.ExamineMachine.storage_users:type_name -> firesteel.cluster.v1.StorageUser
-	117, // 71: firesteel.cluster.v1.ExamineMachine.owners:type_name -> firesteel.cluster.v1.StorageUser
-	99,  // 72: firesteel.cluster.v1.MachineReport.disks:type_name -> firesteel.cluster.v1.Disk
-	100, // 73: firesteel.cluster.v1.MachineReport.java:type_name -> firesteel.cluster.v1.Program
-	100, // 74: firesteel.cluster.v1.MachineReport.python:type_name -> firesteel.cluster.v1.Program
-	98,  // 75: firesteel.cluster.v1.MachineReport.homes:type_name -> firesteel.cluster.v1.InstalledSpark
-	101, // 76: firesteel.cluster.v1.MachineReport.dialed:type_name -> firesteel.cluster.v1.Dialed
-	97,  // 77: firesteel.cluster.v1.MachineReport.class_data:type_name -> firesteel.cluster.v1.ClassDataArchive
-	95,  // 78: firesteel.cluster.v1.MachineReport.storage:type_name -> firesteel.cluster.v1.StorageReport
-	96,  // 79: firesteel.cluster.v1.MachineReport.protections:type_name -> firesteel.cluster.v1.Protection
-	94,  // 80: firesteel.cluster.v1.MachineReport.ports:type_name -> firesteel.cluster.v1.PortConnections
-	118, // 81: firesteel.cluster.v1.MachineReport.storage_usage:type_name -> firesteel.cluster.v1.StorageUsage
-	119, // 82: firesteel.cluster.v1.MachineReport.storage_writes:type_name -> firesteel.cluster.v1.StorageWrites
-	120, // 83: firesteel.cluster.v1.MachineReport.foreign_dirs:type_name -> firesteel.cluster.v1.ForeignDirs
-	92,  // 84: firesteel.cluster.v1.MachineReport.libraries:type_name -> firesteel.cluster.v1.LibraryReport
+	116, // 70: firesteel.cluster.v1.ExamineMachine.storage_users:type_name -> firesteel.cluster.v1.StorageUser
+	116, // 71: firesteel.cluster.v1.ExamineMachine.owners:type_name -> firesteel.cluster.v1.StorageUser
+	98,  // 72: firesteel.cluster.v1.MachineReport.disks:type_name -> firesteel.cluster.v1.Disk
+	99,  // 73: firesteel.cluster.v1.MachineReport.java:type_name -> firesteel.cluster.v1.Program
+	99,  // 74: firesteel.cluster.v1.MachineReport.python:type_name -> firesteel.cluster.v1.Program
+	97,  // 75: firesteel.cluster.v1.MachineReport.homes:type_name -> firesteel.cluster.v1.InstalledSpark
+	100, // 76: firesteel.cluster.v1.MachineReport.dialed:type_name -> firesteel.cluster.v1.Dialed
+	96,  // 77: firesteel.cluster.v1.MachineReport.class_data:type_name -> firesteel.cluster.v1.ClassDataArchive
+	94,  // 78: firesteel.cluster.v1.MachineReport.storage:type_name -> firesteel.cluster.v1.StorageReport
+	95,  // 79: firesteel.cluster.v1.MachineReport.protections:type_name -> firesteel.cluster.v1.Protection
+	93,  // 80: firesteel.cluster.v1.MachineReport.ports:type_name -> firesteel.cluster.v1.PortConnections
+	117, // 81: firesteel.cluster.v1.MachineReport.storage_usage:type_name -> firesteel.cluster.v1.StorageUsage
+	118, // 82: firesteel.cluster.v1.MachineReport.storage_writes:type_name -> firesteel.cluster.v1.StorageWrites
+	119, // 83: firesteel.cluster.v1.MachineReport.foreign_dirs:type_name -> firesteel.cluster.v1.ForeignDirs
+	91,  // 84: firesteel.cluster.v1.MachineReport.libraries:type_name -> firesteel.cluster.v1.LibraryReport
 	90,  // 85: firesteel.cluster.v1.MachineReport.older_processes:type_name -> firesteel.cluster.v1.OlderProcesses
-	91,  // 86: firesteel.cluster.v1.OlderProcesses.drivers:type_name -> firesteel.cluster.v1.OlderDriver
-	93,  // 87: firesteel.cluster.v1.LibraryReport.homes:type_name -> firesteel.cluster.v1.HomeLibraries
-	98,  // 88: firesteel.cluster.v1.HomeLibraries.spark:type_name -> firesteel.cluster.v1.InstalledSpark
-	108, // 89: firesteel.cluster.v1.HomeLibraries.versions:type_name -> firesteel.cluster.v1.HomeLibraries.VersionsEntry
-	100, // 90: firesteel.cluster.v1.InstalledSpark.java:type_name -> firesteel.cluster.v1.Program
-	63,  // 91: firesteel.cluster.v1.Hello.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	63,  // 92: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	63,  // 93: firesteel.cluster.v1.LaunchDriver.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
-	12,  // 94: firesteel.cluster.v1.Peers.Relay:input_type -> firesteel.cluster.v1.RelayRequest
-	14,  // 95: firesteel.cluster.v1.Peers.PeerGone:input_type -> firesteel.cluster.v1.PeerGoneRequest
-	4,   // 96: firesteel.cluster.v1.Quorum.Propose:input_type -> firesteel.cluster.v1.ProposeRequest
-	6,   // 97: firesteel.cluster.v1.Quorum.ReadIndex:input_type -> firesteel.cluster.v1.ReadIndexRequest
-	9,   // 98: firesteel.cluster.v1.Quorum.Promise:input_type -> firesteel.cluster.v1.PromiseRequest
-	17,  // 99: firesteel.cluster.v1.Quorum.Membership:input_type -> firesteel.cluster.v1.MembershipRequest
-	19,  // 100: firesteel.cluster.v1.Quorum.Position:input_type -> firesteel.cluster.v1.PositionRequest
-	21,  // 101: firesteel.cluster.v1.Quorum.Progress:input_type -> firesteel.cluster.v1.ProgressRequest
-	23,  // 102: firesteel.cluster.v1.Quorum.ElectionState:input_type -> firesteel.cluster.v1.ElectionStateRequest
-	27,  // 103: firesteel.cluster.v1.Quorum.Digest:input_type -> firesteel.cluster.v1.DigestRequest
-	29,  // 104: firesteel.cluster.v1.Quorum.Discard:input_type -> firesteel.cluster.v1.DiscardRequest
-	31,  // 105: firesteel.cluster.v1.Quorum.Invite:input_type -> firesteel.cluster.v1.InviteRequest
-	40,  // 106: firesteel.cluster.v1.Quorum.ListMasters:input_type -> firesteel.cluster.v1.ListMastersRequest
-	48,  // 107: firesteel.cluster.v1.Quorum.RemoveMaster:input_type -> firesteel.cluster.v1.RemoveMasterRequest
-	50,  // 108: firesteel.cluster.v1.Quorum.TransferLeadership:input_type -> firesteel.cluster.v1.TransferLeadershipRequest
-	53,  // 109: firesteel.cluster.v1.Quorum.GetAutopilot:input_type -> firesteel.cluster.v1.GetAutopilotRequest
-	54,  // 110: firesteel.cluster.v1.Quorum.SetAutopilot:input_type -> firesteel.cluster.v1.SetAutopilotRequest
-	33,  // 111: firesteel.cluster.v1.Quorum.Version:input_type -> firesteel.cluster.v1.VersionRequest
-	35,  // 112: firesteel.cluster.v1.Quorum.FinishUpgrade:input_type -> firesteel.cluster.v1.FinishUpgradeRequest
-	37,  // 113: firesteel.cluster.v1.Quorum.PlanUpgrade:input_type -> firesteel.cluster.v1.PlanUpgradeRequest
-	56,  // 114: firesteel.cluster.v1.Reachability.Reach:input_type -> firesteel.cluster.v1.ReachRequest
-	58,  // 115: firesteel.cluster.v1.Workers.Session:input_type -> firesteel.cluster.v1.WorkerMessage
-	13,  // 116: firesteel.cluster.v1.Peers.Relay:output_type -> firesteel.cluster.v1.RelayReply
-	15,  // 117: firesteel.cluster.v1.Peers.PeerGone:output_type -> firesteel.cluster.v1.PeerGoneReply
-	5,   // 118: firesteel.cluster.v1.Quorum.Propose:output_type -> firesteel.cluster.v1.ProposeReply
-	7,   // 119: firesteel.cluster.v1.Quorum.ReadIndex:output_type -> firesteel.cluster.v1.ReadIndexReply
-	10,  // 120: firesteel.cluster.v1.Quorum.Promise:output_type -> firesteel.cluster.v1.PromiseReply
-	18,  // 121: firesteel.cluster.v1.Quorum.Membership:output_type -> firesteel.cluster.v1.MembershipReply
-	26,  // 122: firesteel.cluster.v1.Quorum.Position:output_type -> firesteel.cluster.v1.PositionReply
-	22,  // 123: firesteel.cluster.v1.Quorum.Progress:output_type -> firesteel.cluster.v1.ProgressReply
-	24,  // 124: firesteel.cluster.v1.Quorum.ElectionState:output_type -> firesteel.cluster.v1.ElectionStateReply
-	28,  // 125: firesteel.cluster.v1.Quorum.Digest:output_type -> firesteel.cluster.v1.DigestReply
-	30,  // 126: firesteel.cluster.v1.Quorum.Discard:output_type -> firesteel.cluster.v1.DiscardReply
-	32,  // 127: firesteel.cluster.v1.Quorum.Invite:output_type -> firesteel.cluster.v1.InviteReply
-	41,  // 128: firesteel.cluster.v1.Quorum.ListMasters:output_type -> firesteel.cluster.v1.ListMastersReply
-	49,  // 129: firesteel.cluster.v1.Quorum.RemoveMaster:output_type -> firesteel.cluster.v1.RemoveMasterReply
-	51,  // 130: firesteel.cluster.v1.Quorum.TransferLeadership:output_type -> firesteel.cluster.v1.TransferLeadershipReply
-	55,  // 131: firesteel.cluster.v1.Quorum.GetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
-	55,  // 132: firesteel.cluster.v1.Quorum.SetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
-	34,  // 133: firesteel.cluster.v1.Quorum.Version:output_type -> firesteel.cluster.v1.VersionReply
-	36,  // 134: firesteel.cluster.v1.Quorum.FinishUpgrade:output_type -> firesteel.cluster.v1.FinishUpgradeReply
-	38,  // 135: firesteel.cluster.v1.Quorum.PlanUpgrade:output_type -> firesteel.cluster.v1.UpgradePlan
-	57,  // 136: firesteel.cluster.v1.Reachability.Reach:output_type -> firesteel.cluster.v1.ReachReply
-	71,  // 137: firesteel.cluster.v1.Workers.Session:output_type -> firesteel.cluster.v1.MasterMessage
-	116, // [116:138] is the sub-list for method output_type
-	94,  // [94:116] is the sub-list for method input_type
-	94,  // [94:94] is the sub-list for extension type_name
-	94,  // [94:94] is the sub-list for extension extendee
-	0,   // [0:94] is the sub-list for field type_name
+	92,  // 86: firesteel.cluster.v1.LibraryReport.homes:type_name -> firesteel.cluster.v1.HomeLibraries
+	97,  // 87: firesteel.cluster.v1.HomeLibraries.spark:type_name -> firesteel.cluster.v1.InstalledSpark
+	107, // 88: firesteel.cluster.v1.HomeLibraries.versions:type_name -> firesteel.cluster.v1.HomeLibraries.VersionsEntry
+	99,  // 89: firesteel.cluster.v1.InstalledSpark.java:type_name -> firesteel.cluster.v1.Program
+	63,  // 90: firesteel.cluster.v1.Hello.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	63,  // 91: firesteel.cluster.v1.LaunchExecutor.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	63,  // 92: firesteel.cluster.v1.LaunchDriver.ResourcesEntry.value:type_name -> firesteel.cluster.v1.Addresses
+	12,  // 93: firesteel.cluster.v1.Peers.Relay:input_type -> firesteel.cluster.v1.RelayRequest
+	14,  // 94: firesteel.cluster.v1.Peers.PeerGone:input_type -> firesteel.cluster.v1.PeerGoneRequest
+	4,   // 95: firesteel.cluster.v1.Quorum.Propose:input_type -> firesteel.cluster.v1.ProposeRequest
+	6,   // 96: firesteel.cluster.v1.Quorum.ReadIndex:input_type -> firesteel.cluster.v1.ReadIndexRequest
+	9,   // 97: firesteel.cluster.v1.Quorum.Promise:input_type -> firesteel.cluster.v1.PromiseRequest
+	17,  // 98: firesteel.cluster.v1.Quorum.Membership:input_type -> firesteel.cluster.v1.MembershipRequest
+	19,  // 99: firesteel.cluster.v1.Quorum.Position:input_type -> firesteel.cluster.v1.PositionRequest
+	21,  // 100: firesteel.cluster.v1.Quorum.Progress:input_type -> firesteel.cluster.v1.ProgressRequest
+	23,  // 101: firesteel.cluster.v1.Quorum.ElectionState:input_type -> firesteel.cluster.v1.ElectionStateRequest
+	27,  // 102: firesteel.cluster.v1.Quorum.Digest:input_type -> firesteel.cluster.v1.DigestRequest
+	29,  // 103: firesteel.cluster.v1.Quorum.Discard:input_type -> firesteel.cluster.v1.DiscardRequest
+	31,  // 104: firesteel.cluster.v1.Quorum.Invite:input_type -> firesteel.cluster.v1.InviteRequest
+	40,  // 105: firesteel.cluster.v1.Quorum.ListMasters:input_type -> firesteel.cluster.v1.ListMastersRequest
+	48,  // 106: firesteel.cluster.v1.Quorum.RemoveMaster:input_type -> firesteel.cluster.v1.RemoveMasterRequest
+	50,  // 107: firesteel.cluster.v1.Quorum.TransferLeadership:input_type -> firesteel.cluster.v1.TransferLeadershipRequest
+	53,  // 108: firesteel.cluster.v1.Quorum.GetAutopilot:input_type -> firesteel.cluster.v1.GetAutopilotRequest
+	54,  // 109: firesteel.cluster.v1.Quorum.SetAutopilot:input_type -> firesteel.cluster.v1.SetAutopilotRequest
+	33,  // 110: firesteel.cluster.v1.Quorum.Version:input_type -> firesteel.cluster.v1.VersionRequest
+	35,  // 111: firesteel.cluster.v1.Quorum.FinishUpgrade:input_type -> firesteel.cluster.v1.FinishUpgradeRequest
+	37,  // 112: firesteel.cluster.v1.Quorum.PlanUpgrade:input_type -> firesteel.cluster.v1.PlanUpgradeRequest
+	56,  // 113: firesteel.cluster.v1.Reachability.Reach:input_type -> firesteel.cluster.v1.ReachRequest
+	58,  // 114: firesteel.cluster.v1.Workers.Session:input_type -> firesteel.cluster.v1.WorkerMessage
+	13,  // 115: firesteel.cluster.v1.Peers.Relay:output_type -> firesteel.cluster.v1.RelayReply
+	15,  // 116: firesteel.cluster.v1.Peers.PeerGone:output_type -> firesteel.cluster.v1.PeerGoneReply
+	5,   // 117: firesteel.cluster.v1.Quorum.Propose:output_type -> firesteel.cluster.v1.ProposeReply
+	7,   // 118: firesteel.cluster.v1.Quorum.ReadIndex:output_type -> firesteel.cluster.v1.ReadIndexReply
+	10,  // 119: firesteel.cluster.v1.Quorum.Promise:output_type -> firesteel.cluster.v1.PromiseReply
+	18,  // 120: firesteel.cluster.v1.Quorum.Membership:output_type -> firesteel.cluster.v1.MembershipReply
+	26,  // 121: firesteel.cluster.v1.Quorum.Position:output_type -> firesteel.cluster.v1.PositionReply
+	22,  // 122: firesteel.cluster.v1.Quorum.Progress:output_type -> firesteel.cluster.v1.ProgressReply
+	24,  // 123: firesteel.cluster.v1.Quorum.ElectionState:output_type -> firesteel.cluster.v1.ElectionStateReply
+	28,  // 124: firesteel.cluster.v1.Quorum.Digest:output_type -> firesteel.cluster.v1.DigestReply
+	30,  // 125: firesteel.cluster.v1.Quorum.Discard:output_type -> firesteel.cluster.v1.DiscardReply
+	32,  // 126: firesteel.cluster.v1.Quorum.Invite:output_type -> firesteel.cluster.v1.InviteReply
+	41,  // 127: firesteel.cluster.v1.Quorum.ListMasters:output_type -> firesteel.cluster.v1.ListMastersReply
+	49,  // 128: firesteel.cluster.v1.Quorum.RemoveMaster:output_type -> firesteel.cluster.v1.RemoveMasterReply
+	51,  // 129: firesteel.cluster.v1.Quorum.TransferLeadership:output_type -> firesteel.cluster.v1.TransferLeadershipReply
+	55,  // 130: firesteel.cluster.v1.Quorum.GetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
+	55,  // 131: firesteel.cluster.v1.Quorum.SetAutopilot:output_type -> firesteel.cluster.v1.AutopilotReply
+	34,  // 132: firesteel.cluster.v1.Quorum.Version:output_type -> firesteel.cluster.v1.VersionReply
+	36,  // 133: firesteel.cluster.v1.Quorum.FinishUpgrade:output_type -> firesteel.cluster.v1.FinishUpgradeReply
+	38,  // 134: firesteel.cluster.v1.Quorum.PlanUpgrade:output_type -> firesteel.cluster.v1.UpgradePlan
+	57,  // 135: firesteel.cluster.v1.Reachability.Reach:output_type -> firesteel.cluster.v1.ReachReply
+	71,  // 136: firesteel.cluster.v1.Workers.Session:output_type -> firesteel.cluster.v1.MasterMessage
+	115, // [115:137] is the sub-list for method output_type
+	93,  // [93:115] is the sub-list for method input_type
+	93,  // [93:93] is the sub-list for extension type_name
+	93,  // [93:93] is the sub-list for extension extendee
+	0,   // [0:93] is the sub-list for field type_name
 }
 
 func init() { file_rpc_clusterpb_cluster_proto_init() }
@@ -8886,7 +8742,7 @@ func file_rpc_clusterpb_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_cluster_proto_rawDesc), len(file_rpc_clusterpb_cluster_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   105,
+			NumMessages:   104,
 			NumExtensions: 0,
 			NumServices:   4,
 		},

@@ -339,7 +339,7 @@ type SubmitJobRequest struct {
 	TaskMemoryMb int32  `protobuf:"varint,5,opt,name=task_memory_mb,json=taskMemoryMb,proto3" json:"task_memory_mb,omitempty"`
 	// The application or driver that has to finish first; empty: none.
 	After string `protobuf:"bytes,6,opt,name=after,proto3" json:"after,omitempty"`
-	// The other needs of each task. 0 cores: unknown, as from a version before 0.9.0.
+	// The other needs of each task. 0 cores: unknown.
 	TaskCores     int32             `protobuf:"varint,7,opt,name=task_cores,json=taskCores,proto3" json:"task_cores,omitempty"`
 	TaskResources map[string]int32  `protobuf:"bytes,8,rep,name=task_resources,json=taskResources,proto3" json:"task_resources,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	Admission     *AdmissionRequest `protobuf:"bytes,80,opt,name=admission,proto3" json:"admission,omitempty"`

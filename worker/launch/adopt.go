@@ -92,14 +92,13 @@ type driverNote struct {
 	Installation string
 	// Libraries are those at the start of the process.
 	Libraries homeLibraries
-	// UserJar is the application's file, which a restart needs; "" for none. It is nil only if a release before 0.9.0
-	// has started the driver.
-	UserJar *string
+	// UserJar is the application's file, which a restart needs; "" for none.
+	UserJar string
 }
 
 // driverNote returns the results of the steps that every driver's note has.
 func (p *preparation) driverNote() driverNote {
-	return driverNote{SparkHome: p.sparkHome, Scratch: p.localDirs, View: p.view, UserJar: &p.userJar}
+	return driverNote{SparkHome: p.sparkHome, Scratch: p.localDirs, View: p.view, UserJar: p.userJar}
 }
 
 // restore gives an adopted driver the results of the steps that an earlier agent has run.
@@ -113,9 +112,7 @@ func (p *preparation) restore(note processNote) {
 	p.localDirs = note.Driver.Scratch
 	p.view = note.Driver.View
 	p.command.Environment = note.Driver.JobEnv
-	if note.Driver.UserJar != nil {
-		p.userJar = *note.Driver.UserJar
-	}
+	p.userJar = note.Driver.UserJar
 }
 
 // adopt returns the process that an earlier agent has started for an executor or driver, or nil.

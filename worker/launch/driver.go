@@ -52,8 +52,6 @@ type DriverSpec struct {
 	EarlierRuns   []string
 	EarlierOutput fsm.JobOutput
 	Retried       bool
-	// InOlderCluster is set for a Spark driver if the leader or a connected worker is older than 0.9.0.
-	InOlderCluster bool
 	// OwnerSecret is the Spark secret of a managed user; empty for other owners.
 	OwnerSecret string
 	// OwnerNumber is the number of a managed user; 0 for other owners.
@@ -102,7 +100,6 @@ func (s DriverSpec) MainClass() string {
 
 // validate checks what came over the network, see ExecutorSpec.validate.
 func (s DriverSpec) validate() error {
-	hasProject := driverspec.CommandOf(&s.Command).Get(appconf.PythonProjectKey) != ""
 	switch {
 	case !workdir.ValidName(s.RunID):
 		return fmt.Errorf("invalid driver ID %q: it is not a valid directory name", s.RunID)
@@ -113,9 +110,6 @@ func (s DriverSpec) validate() error {
 		return fmt.Errorf("driver %s has no main class to run", s.RunID)
 	case s.Client == nil && driverspec.CommandOf(&s.Command).Get(appconf.ConnectClientKey) != "":
 		return fmt.Errorf("the master sent no token for the Spark Connect client %s", s.RunID)
-	case s.InOlderCluster && (hasProject || s.Client != nil): // it could run with other files or settings
-		return fmt.Errorf("cannot run driver %s, because the leader or another worker is older than 0.9.0: see "+
-			"docs/operations/upgrade-from-earlier.md", s.RunID)
 	case s.SparkHome == "":
 		return fmt.Errorf("no Spark home selected for driver %s", s.RunID)
 	}

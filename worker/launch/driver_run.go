@@ -149,7 +149,6 @@ func (r *driverRun) resume() (runOnce func() (code int, err error)) {
 	note := r.adopted.note
 	r.prep.restore(note)
 	r.libraries = note.Driver.Libraries
-	r.adopted.isOlderDriver = note.Driver.UserJar == nil
 	r.prep.holdJobDir()
 	line := note.Driver.Line
 	line.wrapper = note.Driver.Limits

@@ -26,8 +26,6 @@ type Info[Spec any, Report report] struct {
 	BorrowsAbove int64
 	// HeapBorrowsAbove is the size in bytes that its heap must also exceed for a loan.
 	HeapBorrowsAbove int64
-	// IsOlderDriver is set if that process is a driver that a release before 0.9.0 has started.
-	IsOlderDriver bool
 }
 
 // registry holds the processes of one kind: the running ones, those whose end the master has not
@@ -119,7 +117,6 @@ func (r *registry[Key, Spec, Report]) setProcess(e *entry[Spec, Report], p *chil
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	e.info.PID, e.info.BorrowsAbove, e.info.HeapBorrowsAbove = 0, 0, 0
-	e.info.IsOlderDriver = p != nil && p.isOlderDriver
 	if p != nil {
 		e.info.PID = p.PID()
 		e.info.BorrowsAbove, e.info.HeapBorrowsAbove = p.memory.borrowsAbove()

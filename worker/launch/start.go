@@ -58,7 +58,6 @@ type child struct {
 	files  *logs.Files
 	memory *memoryLimit
 
-	isOlderDriver  bool   // a release before 0.9.0 has started it
 	processProblem string // set by ended, see memoryLimit.processProblem
 }
 

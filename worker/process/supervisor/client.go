@@ -219,20 +219,6 @@ func (c *Client) Ping(ctx context.Context) error {
 	return err
 }
 
-// IsOlder reports whether a release before 0.9.0 has started the supervisor. Its protocol version does not show that.
-// But it rejects kindPort, to which later supervisors never reply, and all reply in order.
-func (c *Client) IsOlder(ctx context.Context) (bool, error) {
-	if c == nil {
-		return false, nil
-	}
-	probe := message{Kind: kindPort}
-	rejections, forget := c.expectReply(&probe)
-	defer forget()
-	c.tell(probe)
-	err := c.Ping(ctx)
-	return len(rejections) > 0, err
-}
-
 // RenewLease extends the time until which supervised processes may run; see reaper.Reaper.RenewUntil.
 func (c *Client) RenewLease(until reaper.Instant) {
 	c.tell(message{Kind: kindRenew, Number: int64(until)})

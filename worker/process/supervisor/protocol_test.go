@@ -143,26 +143,3 @@ func FuzzReceive(f *testing.F) {
 		}
 	})
 }
-
-func TestSupervisorThatRejectsPortsIsOlder(t *testing.T) {
-	t.Parallel()
-	for _, rejectsPorts := range []bool{true, false} {
-		a, b := pair(t)
-		go func() {
-			err := a.send(message{Kind: kindHello, Hello: &Hello{Version: version}})
-			for m := (message{}); err == nil; {
-				if m, err = a.receive(); m.Kind == kindPing || rejectsPorts {
-					_ = a.send(message{Kind: kindReply, ID: m.ID}) // the next receive notices a failure
-				}
-			}
-		}()
-		c, err := newClient(b)
-		if err != nil {
-			t.Fatal(err)
-		}
-		go func() { _ = c.receive() }() // it ends with the connection
-		if isOlder, err := c.IsOlder(t.Context()); isOlder != rejectsPorts || err != nil {
-			t.Errorf("IsOlder = %t, %v; want %t", isOlder, err, rejectsPorts)
-		}
-	}
-}

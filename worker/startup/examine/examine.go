@@ -8,6 +8,7 @@ import (
 	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/internal/jvm/classdata"
 	"github.com/firesteel/firesteel/internal/machine"
+	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/worker/disk/diskguard"
 	"github.com/firesteel/firesteel/worker/launch"
@@ -35,8 +36,6 @@ type Deps struct {
 	ClassData   *classdata.Cache
 	SavedTables func() []string
 	Protections func() []*clusterpb.Protection
-	// OlderProcesses returns those that a release before 0.9.0 has started, or nil if that is unknown.
-	OlderProcesses func(context.Context) *clusterpb.OlderProcesses
 	// Send sends a message to the leader.
 	Send func(*clusterpb.WorkerMessage)
 	// Go runs a function in the background. Its context ends when the worker stops.
@@ -64,7 +63,6 @@ func (e *Examiner) Handle(r *clusterpb.ExamineMachine) {
 	}
 	e.deps.Go(func(ctx context.Context) {
 		defer func() { <-e.running }()
-		older := e.deps.OlderProcesses(ctx)
 		c := e.machine()
 		var storage *clusterpb.MachineReport
 		c.Storage = func() *clusterpb.StorageReport {
@@ -72,7 +70,7 @@ func (e *Examiner) Handle(r *clusterpb.ExamineMachine) {
 			return storage.GetStorage()
 		}
 		report := c.Examine(ctx, r)
-		report.OlderProcesses = older
+		rpc.SetFormerFlags(report)
 		report.StorageUsage, report.StorageWrites = storage.GetStorageUsage(), storage.GetStorageWrites()
 		report.ForeignDirs = e.deps.Storage.ForeignDirs(ctx, r.GetOwners())
 		for _, d := range report.GetDisks() {

@@ -73,7 +73,7 @@ func (d Definition) Properties() (properties map[string]string, warning string, 
 
 func (d Definition) isInGroupDirectory() bool { return d.Database+d.Metastore+d.REST == "" }
 
-// inGroupDirectory returns the settings of a catalog that has no server. A worker of 0.9.0 finds no driver for its URL.
+// inGroupDirectory returns the settings of a catalog that has no server.
 func (d Definition) inGroupDirectory(format string) map[string]string {
 	dir := path.Join(d.Storage, storage.GroupCatalogDir(d.Group, d.Name))
 	p := d.hive("file:"+path.Join(dir, "warehouse"), format)

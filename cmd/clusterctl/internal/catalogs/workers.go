@@ -25,9 +25,6 @@ func (d Definition) Complete(ctx context.Context, examine func(context.Context) 
 	if err != nil {
 		return d, err
 	}
-	if err := workers.checkVersions(); err != nil {
-		return d, err
-	}
 	if d.isInGroupDirectory() {
 		if d.Storage, err = workers.storage(); err != nil {
 			return d, err
@@ -37,16 +34,6 @@ func (d Definition) Complete(ctx context.Context, examine func(context.Context) 
 		return d, workers.checkDelta()
 	}
 	return d, nil
-}
-
-// checkVersions returns an error if a worker has 0.9.0, which lacks GroupCatalog.java and DefaultFormat.java.
-func (all Workers) checkVersions() error {
-	for _, w := range all {
-		if !w.Report.GetLibraries().GetGroupCatalogs() {
-			return fmt.Errorf("worker %s is too old for this catalog: upgrade it", w.ID)
-		}
-	}
-	return nil
 }
 
 // storage returns the directory that has the directories of groups on all workers.

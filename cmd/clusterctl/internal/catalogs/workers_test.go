@@ -32,9 +32,6 @@ func TestWorkersCompleteADefinition(t *testing.T) {
 			withoutDelta(r)
 			r.Libraries.Homes[0].Spark.Version = "3.4.4"
 		}},
-		"worker of 0.9.0": {change: func(r *report) { r.Libraries.GroupCatalogs = false }, want: "w1 is too old"},
-		"Delta on 0.9.0": {change: func(r *report) { r.Libraries.GroupCatalogs = false },
-			definition: Definition{Database: "db", Format: Delta}, want: "w1 is too old"},
 		"local storage": {change: func(r *report) { r.Storage.Shared = false }, want: "no shared storage"},
 		"another path":  {change: func(r *report) { r.Storage.Dir = "/data" }, want: "directories differ"},
 		"broken mount":  {change: func(r *report) { r.Storage.Problem = "hung" }, want: "w1 not usable: hung"},
@@ -45,7 +42,7 @@ func TestWorkersCompleteADefinition(t *testing.T) {
 				Spark: &clusterpb.InstalledSpark{Version: "4.3.0", Scala: "2.13"}}
 			workers = append(workers, &diagnose.Machine{ID: fmt.Sprint("w", i), Report: &report{
 				Storage:   &clusterpb.StorageReport{Dir: "/mnt", Shared: true, Address: fmt.Sprint("host", i)},
-				Libraries: &clusterpb.LibraryReport{GroupCatalogs: true, Homes: []*clusterpb.HomeLibraries{home}}}})
+				Libraries: &clusterpb.LibraryReport{Homes: []*clusterpb.HomeLibraries{home}}}})
 		}
 		c.change(workers[1].Report)
 		d, err := c.definition.Complete(t.Context(), func(context.Context) (Workers, error) { return workers, nil })

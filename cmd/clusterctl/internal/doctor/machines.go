@@ -40,7 +40,6 @@ func (d *doctor) examineMachines(ctx context.Context, out *Report) {
 		diagnose.AcceptMissingStorage(found)
 	}
 	out.add(found...)
-	out.add(olderProcesses(machines, d.workers)...)
 	out.Storage = storageOf(machines)
 	for _, m := range machines {
 		if m.Forwarded(targets) {

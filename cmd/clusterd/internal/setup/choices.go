@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/client"
 	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/spark/libraries"
@@ -44,14 +43,9 @@ func (h *host) chooseSettings() error {
 	for name := range r.Settings {
 		r.PreviousSettings[name] = stored[name]
 	}
-	switch {
-	case len(r.Settings) == 0:
-		return nil
-	case !r.Master:
+	if len(r.Settings) > 0 && !r.Master {
 		return errors.New("--storage and --spark-version change the whole cluster: give them to clusterd setup on a " +
 			"master, and then run it here without them")
-	case h.cluster != nil && h.cluster.GetSettings() == nil:
-		return fmt.Errorf("--storage and --spark-version not stored: %w", client.ErrOldMasters)
 	}
 	return nil
 }
