@@ -131,7 +131,6 @@ func (r *retrier) changeUsers() {
 	r.call("Users/RotateUser", &pb.RotateUserRequest{Name: "ana"})
 	r.call("Users/LinkUser", &pb.LinkUserRequest{Name: "ana", Issuer: "https://sso.example", Subject: "1"})
 	r.call("Users/UnlinkUser", &pb.UnlinkUserRequest{Name: "ana"})
-	r.call("Users/SetLinkByName", &pb.SetLinkByNameRequest{})
 	r.call("Users/RemoveUser", &pb.RemoveUserRequest{Name: "ana", Kill: true})
 
 	r.http("POST /v1/users", "", `{"name": "bob", "role": "submitter"}`)
@@ -139,7 +138,6 @@ func (r *retrier) changeUsers() {
 	r.http("POST /v1/users/{name}/rotate", "bob", "")
 	r.http("PUT /v1/users/{name}/link", "bob", `{"issuer": "https://sso.example", "subject": "2"}`)
 	r.http("DELETE /v1/users/{name}/link", "bob", "")
-	r.http("PUT /v1/sso", "", `{"linkByName": false}`)
 	r.http("DELETE /v1/users/{name}", "bob", "")
 
 	r.once("Users/AddUser", &pb.AddUserRequest{Name: "root", Role: "administrator"})

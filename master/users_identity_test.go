@@ -123,8 +123,6 @@ func TestLoginsInAnUpgradedCluster(t *testing.T) {
 
 	// An explicit link would make ben's account an operator.
 	g.finishUpgrade()
-	_, err = admin.SetLinkByName(t.Context(), &clusterpb.SetLinkByNameRequest{Enabled: true})
-	g.wantErrorWith(err, "no longer supported")
 	g.wantCaller(ofDee, "dee (submitter)")
 	g.wantCaller(g.webLogin(dee), "dee (submitter)")
 	g.wantCaller(session, "log in again")

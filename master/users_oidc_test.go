@@ -155,15 +155,14 @@ func testOIDCLoginNeedsALink(t *testing.T) {
 	text := token.Pattern.FindString(logIn("?cli=1"))
 	g.wantCaller(text, "test-user2 (operator)")
 
-	change("PUT", "/v1/sso", `{"linkByName": false}`, `"linkByName": ?false`)
 	change("DELETE", "/v1/users/test-user2/link", "", `"link": ?"unlinked"`)
 	g.wantCaller(text, "revoked")
 	if page := get("/"); !strings.Contains(page, "log in again") {
 		t.Errorf("the session outlasts the link: %s", page)
 	}
 	wantDenied()
-	filter := history.AuditFilter{Actions: []string{"users link", "users unlink", "users link-by-name"}, User: "root"}
-	if entries := g.fsm.State().History().Audit(filter); len(entries) != 3 {
+	filter := history.AuditFilter{Actions: []string{"users link", "users unlink"}, User: "root"}
+	if entries := g.fsm.State().History().Audit(filter); len(entries) != 2 {
 		t.Errorf("the audit log has %v", entries)
 	}
 }

@@ -69,13 +69,6 @@ func usersCommand() *cli.Command {
 				Action:      runUsersUnlink,
 			},
 			{
-				Name: "link-by-name", Usage: "list the users whose SSO logins need a link, or end linking by name",
-				ArgsUsage: "[off]",
-				Description: "With linking by name, an SSO login reaches a local user of the same name. It can be\n" +
-					"on only until an upgrade to 0.10.0 is finished.",
-				Action: runUsersLinkByName,
-			},
-			{
 				Name: "remove", Aliases: []string{"rm"}, Usage: "revoke all access of a user", ArgsUsage: "USER",
 				Description: "The command fails while the user has applications or drivers, unless --kill is given.",
 				Flags: withConfirmation(
@@ -262,20 +255,6 @@ func runUsersUnlink(c *cli.Context) error {
 			return err
 		}
 		return showChange(c, view.UserChangeOf(reply), users.Linked)
-	})
-}
-
-func runUsersLinkByName(c *cli.Context) error {
-	setting := c.Args().First()
-	if c.Args().Present() && setting != "on" && setting != "off" {
-		return cliflags.Errorf(c, "invalid argument %q: use off", setting)
-	}
-	return with(c, 0, 1, "off", func(ctx context.Context, cl *client.Client) error {
-		linking, err := users.LinkByName(ctx, clusterpb.NewUsersClient(cl), setting)
-		if err != nil {
-			return err
-		}
-		return show(c, output.With(linking, users.NameLinking))
 	})
 }
 

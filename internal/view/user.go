@@ -59,28 +59,15 @@ func nonNil(texts []string) []string { return append([]string{}, texts...) }
 // UserList is a list of users, sorted by name.
 type UserList struct {
 	Users []User `json:"users"`
-	// LinkByName is set if an SSO login may reach a local user of the same name without a link.
-	LinkByName bool `json:"linkByName"`
 }
 
 // UserListOf returns the JSON of a list of users.
 func UserListOf(reply *clusterpb.ListUsersReply) *UserList {
-	out := &UserList{Users: []User{}, LinkByName: reply.GetLinkByName()}
+	out := &UserList{Users: []User{}}
 	for _, u := range reply.GetUsers() {
 		out.Users = append(out.Users, UserOf(u))
 	}
 	return out
-}
-
-// NameLinking is the state of linking by name.
-type NameLinking struct {
-	LinkByName bool     `json:"linkByName"`
-	Users      []string `json:"users"` // who are linked by name alone, and cannot use SSO while it is off
-}
-
-// NameLinkingOf returns the JSON of a change of linking by name.
-func NameLinkingOf(reply *clusterpb.SetLinkByNameReply) *NameLinking {
-	return &NameLinking{LinkByName: reply.GetEnabled(), Users: nonNil(reply.GetUsers())}
 }
 
 // UserChange is the result of adding, updating, linking, rotating or removing a user.

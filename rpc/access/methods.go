@@ -94,7 +94,6 @@ var methods = map[string]rule{
 	"Users/RemoveUser":       administrators,
 	"Users/LinkUser":         administrators,
 	"Users/UnlinkUser":       administrators,
-	"Users/SetLinkByName":    administrators,
 	"Users/GetSparkSettings": submitters,
 
 	"Schedules/ListSchedules": readers,

@@ -269,10 +269,8 @@ func (x *ListUsersRequest) GetAll() bool {
 }
 
 type ListUsersReply struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Users []*UserView            `protobuf:"bytes,1,rep,name=users,proto3" json:"users,omitempty"`
-	// See SetLinkByName.
-	LinkByName    bool `protobuf:"varint,2,opt,name=link_by_name,json=linkByName,proto3" json:"link_by_name,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Users         []*UserView            `protobuf:"bytes,1,rep,name=users,proto3" json:"users,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -312,13 +310,6 @@ func (x *ListUsersReply) GetUsers() []*UserView {
 		return x.Users
 	}
 	return nil
-}
-
-func (x *ListUsersReply) GetLinkByName() bool {
-	if x != nil {
-		return x.LinkByName
-	}
-	return false
 }
 
 type GetUserRequest struct {
@@ -809,103 +800,6 @@ func (x *UnlinkUserRequest) GetName() string {
 	return ""
 }
 
-type SetLinkByNameRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Enabled       bool                   `protobuf:"varint,1,opt,name=enabled,proto3" json:"enabled,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *SetLinkByNameRequest) Reset() {
-	*x = SetLinkByNameRequest{}
-	mi := &file_rpc_clusterpb_users_proto_msgTypes[11]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SetLinkByNameRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SetLinkByNameRequest) ProtoMessage() {}
-
-func (x *SetLinkByNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_users_proto_msgTypes[11]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SetLinkByNameRequest.ProtoReflect.Descriptor instead.
-func (*SetLinkByNameRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_users_proto_rawDescGZIP(), []int{11}
-}
-
-func (x *SetLinkByNameRequest) GetEnabled() bool {
-	if x != nil {
-		return x.Enabled
-	}
-	return false
-}
-
-type SetLinkByNameReply struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Enabled bool                   `protobuf:"varint,1,opt,name=enabled,proto3" json:"enabled,omitempty"`
-	// The users who are linked by name alone. They cannot log in through SSO while the setting is off.
-	Users         []string `protobuf:"bytes,2,rep,name=users,proto3" json:"users,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *SetLinkByNameReply) Reset() {
-	*x = SetLinkByNameReply{}
-	mi := &file_rpc_clusterpb_users_proto_msgTypes[12]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SetLinkByNameReply) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SetLinkByNameReply) ProtoMessage() {}
-
-func (x *SetLinkByNameReply) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_users_proto_msgTypes[12]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SetLinkByNameReply.ProtoReflect.Descriptor instead.
-func (*SetLinkByNameReply) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_users_proto_rawDescGZIP(), []int{12}
-}
-
-func (x *SetLinkByNameReply) GetEnabled() bool {
-	if x != nil {
-		return x.Enabled
-	}
-	return false
-}
-
-func (x *SetLinkByNameReply) GetUsers() []string {
-	if x != nil {
-		return x.Users
-	}
-	return nil
-}
-
 type GetSparkSettingsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The caller wants to use Spark Connect, which needs no Spark secret: a missing one is only a warning.
@@ -916,7 +810,7 @@ type GetSparkSettingsRequest struct {
 
 func (x *GetSparkSettingsRequest) Reset() {
 	*x = GetSparkSettingsRequest{}
-	mi := &file_rpc_clusterpb_users_proto_msgTypes[13]
+	mi := &file_rpc_clusterpb_users_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -928,7 +822,7 @@ func (x *GetSparkSettingsRequest) String() string {
 func (*GetSparkSettingsRequest) ProtoMessage() {}
 
 func (x *GetSparkSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_users_proto_msgTypes[13]
+	mi := &file_rpc_clusterpb_users_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -941,7 +835,7 @@ func (x *GetSparkSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSparkSettingsRequest.ProtoReflect.Descriptor instead.
 func (*GetSparkSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_users_proto_rawDescGZIP(), []int{13}
+	return file_rpc_clusterpb_users_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetSparkSettingsRequest) GetConnect() bool {
@@ -975,7 +869,7 @@ type SparkSettings struct {
 
 func (x *SparkSettings) Reset() {
 	*x = SparkSettings{}
-	mi := &file_rpc_clusterpb_users_proto_msgTypes[14]
+	mi := &file_rpc_clusterpb_users_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -987,7 +881,7 @@ func (x *SparkSettings) String() string {
 func (*SparkSettings) ProtoMessage() {}
 
 func (x *SparkSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_rpc_clusterpb_users_proto_msgTypes[14]
+	mi := &file_rpc_clusterpb_users_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1000,7 +894,7 @@ func (x *SparkSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SparkSettings.ProtoReflect.Descriptor instead.
 func (*SparkSettings) Descriptor() ([]byte, []int) {
-	return file_rpc_clusterpb_users_proto_rawDescGZIP(), []int{14}
+	return file_rpc_clusterpb_users_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SparkSettings) GetClusterId() string {
@@ -1096,11 +990,9 @@ const file_rpc_clusterpb_users_proto_rawDesc = "" +
 	"\x04link\x18\x12 \x01(\tR\x04link\x12#\n" +
 	"\rissued_tokens\x18\x13 \x03(\tR\fissuedTokens\"$\n" +
 	"\x10ListUsersRequest\x12\x10\n" +
-	"\x03all\x18\x01 \x01(\bR\x03all\"h\n" +
+	"\x03all\x18\x01 \x01(\bR\x03all\"L\n" +
 	"\x0eListUsersReply\x124\n" +
-	"\x05users\x18\x01 \x03(\v2\x1e.firesteel.cluster.v1.UserViewR\x05users\x12 \n" +
-	"\flink_by_name\x18\x02 \x01(\bR\n" +
-	"linkByName\"$\n" +
+	"\x05users\x18\x01 \x03(\v2\x1e.firesteel.cluster.v1.UserViewR\x05usersJ\x04\b\x02\x10\x03\"$\n" +
 	"\x0eGetUserRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\xd8\x01\n" +
 	"\tUserReply\x122\n" +
@@ -1133,12 +1025,7 @@ const file_rpc_clusterpb_users_proto_rawDesc = "" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x16\n" +
 	"\x06issuer\x18\x03 \x01(\tR\x06issuer\"'\n" +
 	"\x11UnlinkUserRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"0\n" +
-	"\x14SetLinkByNameRequest\x12\x18\n" +
-	"\aenabled\x18\x01 \x01(\bR\aenabled\"D\n" +
-	"\x12SetLinkByNameReply\x12\x18\n" +
-	"\aenabled\x18\x01 \x01(\bR\aenabled\x12\x14\n" +
-	"\x05users\x18\x02 \x03(\tR\x05users\"3\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"3\n" +
 	"\x17GetSparkSettingsRequest\x12\x18\n" +
 	"\aconnect\x18\x01 \x01(\bR\aconnect\"\xab\x03\n" +
 	"\rSparkSettings\x12\x1d\n" +
@@ -1158,7 +1045,7 @@ const file_rpc_clusterpb_users_proto_rawDesc = "" +
 	"\bdns_name\x18\t \x01(\tR\adnsName\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x012\x89\a\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x012\xa2\x06\n" +
 	"\x05Users\x12Y\n" +
 	"\tListUsers\x12&.firesteel.cluster.v1.ListUsersRequest\x1a$.firesteel.cluster.v1.ListUsersReply\x12P\n" +
 	"\aGetUser\x12$.firesteel.cluster.v1.GetUserRequest\x1a\x1f.firesteel.cluster.v1.UserReply\x12P\n" +
@@ -1171,8 +1058,7 @@ const file_rpc_clusterpb_users_proto_rawDesc = "" +
 	"RemoveUser\x12'.firesteel.cluster.v1.RemoveUserRequest\x1a\x1f.firesteel.cluster.v1.UserReply\x12R\n" +
 	"\bLinkUser\x12%.firesteel.cluster.v1.LinkUserRequest\x1a\x1f.firesteel.cluster.v1.UserReply\x12V\n" +
 	"\n" +
-	"UnlinkUser\x12'.firesteel.cluster.v1.UnlinkUserRequest\x1a\x1f.firesteel.cluster.v1.UserReply\x12e\n" +
-	"\rSetLinkByName\x12*.firesteel.cluster.v1.SetLinkByNameRequest\x1a(.firesteel.cluster.v1.SetLinkByNameReply\x12f\n" +
+	"UnlinkUser\x12'.firesteel.cluster.v1.UnlinkUserRequest\x1a\x1f.firesteel.cluster.v1.UserReply\x12f\n" +
 	"\x10GetSparkSettings\x12-.firesteel.cluster.v1.GetSparkSettingsRequest\x1a#.firesteel.cluster.v1.SparkSettingsB.Z,github.com/firesteel/firesteel/rpc/clusterpbb\x06proto3"
 
 var (
@@ -1187,7 +1073,7 @@ func file_rpc_clusterpb_users_proto_rawDescGZIP() []byte {
 	return file_rpc_clusterpb_users_proto_rawDescData
 }
 
-var file_rpc_clusterpb_users_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_rpc_clusterpb_users_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_rpc_clusterpb_users_proto_goTypes = []any{
 	(*UserView)(nil),                // 0: firesteel.cluster.v1.UserView
 	(*ListUsersRequest)(nil),        // 1: firesteel.cluster.v1.ListUsersRequest
@@ -1200,16 +1086,14 @@ var file_rpc_clusterpb_users_proto_goTypes = []any{
 	(*RemoveUserRequest)(nil),       // 8: firesteel.cluster.v1.RemoveUserRequest
 	(*LinkUserRequest)(nil),         // 9: firesteel.cluster.v1.LinkUserRequest
 	(*UnlinkUserRequest)(nil),       // 10: firesteel.cluster.v1.UnlinkUserRequest
-	(*SetLinkByNameRequest)(nil),    // 11: firesteel.cluster.v1.SetLinkByNameRequest
-	(*SetLinkByNameReply)(nil),      // 12: firesteel.cluster.v1.SetLinkByNameReply
-	(*GetSparkSettingsRequest)(nil), // 13: firesteel.cluster.v1.GetSparkSettingsRequest
-	(*SparkSettings)(nil),           // 14: firesteel.cluster.v1.SparkSettings
-	nil,                             // 15: firesteel.cluster.v1.SparkSettings.PropertiesEntry
+	(*GetSparkSettingsRequest)(nil), // 11: firesteel.cluster.v1.GetSparkSettingsRequest
+	(*SparkSettings)(nil),           // 12: firesteel.cluster.v1.SparkSettings
+	nil,                             // 13: firesteel.cluster.v1.SparkSettings.PropertiesEntry
 }
 var file_rpc_clusterpb_users_proto_depIdxs = []int32{
 	0,  // 0: firesteel.cluster.v1.ListUsersReply.users:type_name -> firesteel.cluster.v1.UserView
 	0,  // 1: firesteel.cluster.v1.UserReply.user:type_name -> firesteel.cluster.v1.UserView
-	15, // 2: firesteel.cluster.v1.SparkSettings.properties:type_name -> firesteel.cluster.v1.SparkSettings.PropertiesEntry
+	13, // 2: firesteel.cluster.v1.SparkSettings.properties:type_name -> firesteel.cluster.v1.SparkSettings.PropertiesEntry
 	1,  // 3: firesteel.cluster.v1.Users.ListUsers:input_type -> firesteel.cluster.v1.ListUsersRequest
 	3,  // 4: firesteel.cluster.v1.Users.GetUser:input_type -> firesteel.cluster.v1.GetUserRequest
 	5,  // 5: firesteel.cluster.v1.Users.AddUser:input_type -> firesteel.cluster.v1.AddUserRequest
@@ -1218,20 +1102,18 @@ var file_rpc_clusterpb_users_proto_depIdxs = []int32{
 	8,  // 8: firesteel.cluster.v1.Users.RemoveUser:input_type -> firesteel.cluster.v1.RemoveUserRequest
 	9,  // 9: firesteel.cluster.v1.Users.LinkUser:input_type -> firesteel.cluster.v1.LinkUserRequest
 	10, // 10: firesteel.cluster.v1.Users.UnlinkUser:input_type -> firesteel.cluster.v1.UnlinkUserRequest
-	11, // 11: firesteel.cluster.v1.Users.SetLinkByName:input_type -> firesteel.cluster.v1.SetLinkByNameRequest
-	13, // 12: firesteel.cluster.v1.Users.GetSparkSettings:input_type -> firesteel.cluster.v1.GetSparkSettingsRequest
-	2,  // 13: firesteel.cluster.v1.Users.ListUsers:output_type -> firesteel.cluster.v1.ListUsersReply
-	4,  // 14: firesteel.cluster.v1.Users.GetUser:output_type -> firesteel.cluster.v1.UserReply
-	4,  // 15: firesteel.cluster.v1.Users.AddUser:output_type -> firesteel.cluster.v1.UserReply
-	4,  // 16: firesteel.cluster.v1.Users.UpdateUser:output_type -> firesteel.cluster.v1.UserReply
-	4,  // 17: firesteel.cluster.v1.Users.RotateUser:output_type -> firesteel.cluster.v1.UserReply
-	4,  // 18: firesteel.cluster.v1.Users.RemoveUser:output_type -> firesteel.cluster.v1.UserReply
-	4,  // 19: firesteel.cluster.v1.Users.LinkUser:output_type -> firesteel.cluster.v1.UserReply
-	4,  // 20: firesteel.cluster.v1.Users.UnlinkUser:output_type -> firesteel.cluster.v1.UserReply
-	12, // 21: firesteel.cluster.v1.Users.SetLinkByName:output_type -> firesteel.cluster.v1.SetLinkByNameReply
-	14, // 22: firesteel.cluster.v1.Users.GetSparkSettings:output_type -> firesteel.cluster.v1.SparkSettings
-	13, // [13:23] is the sub-list for method output_type
-	3,  // [3:13] is the sub-list for method input_type
+	11, // 11: firesteel.cluster.v1.Users.GetSparkSettings:input_type -> firesteel.cluster.v1.GetSparkSettingsRequest
+	2,  // 12: firesteel.cluster.v1.Users.ListUsers:output_type -> firesteel.cluster.v1.ListUsersReply
+	4,  // 13: firesteel.cluster.v1.Users.GetUser:output_type -> firesteel.cluster.v1.UserReply
+	4,  // 14: firesteel.cluster.v1.Users.AddUser:output_type -> firesteel.cluster.v1.UserReply
+	4,  // 15: firesteel.cluster.v1.Users.UpdateUser:output_type -> firesteel.cluster.v1.UserReply
+	4,  // 16: firesteel.cluster.v1.Users.RotateUser:output_type -> firesteel.cluster.v1.UserReply
+	4,  // 17: firesteel.cluster.v1.Users.RemoveUser:output_type -> firesteel.cluster.v1.UserReply
+	4,  // 18: firesteel.cluster.v1.Users.LinkUser:output_type -> firesteel.cluster.v1.UserReply
+	4,  // 19: firesteel.cluster.v1.Users.UnlinkUser:output_type -> firesteel.cluster.v1.UserReply
+	12, // 20: firesteel.cluster.v1.Users.GetSparkSettings:output_type -> firesteel.cluster.v1.SparkSettings
+	12, // [12:21] is the sub-list for method output_type
+	3,  // [3:12] is the sub-list for method input_type
 	3,  // [3:3] is the sub-list for extension type_name
 	3,  // [3:3] is the sub-list for extension extendee
 	0,  // [0:3] is the sub-list for field type_name
@@ -1248,7 +1130,7 @@ func file_rpc_clusterpb_users_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_rpc_clusterpb_users_proto_rawDesc), len(file_rpc_clusterpb_users_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -31,7 +31,6 @@ const (
 	Users_RemoveUser_FullMethodName       = "/firesteel.cluster.v1.Users/RemoveUser"
 	Users_LinkUser_FullMethodName         = "/firesteel.cluster.v1.Users/LinkUser"
 	Users_UnlinkUser_FullMethodName       = "/firesteel.cluster.v1.Users/UnlinkUser"
-	Users_SetLinkByName_FullMethodName    = "/firesteel.cluster.v1.Users/SetLinkByName"
 	Users_GetSparkSettings_FullMethodName = "/firesteel.cluster.v1.Users/GetSparkSettings"
 )
 
@@ -55,9 +54,6 @@ type UsersClient interface {
 	LinkUser(ctx context.Context, in *LinkUserRequest, opts ...grpc.CallOption) (*UserReply, error)
 	// UnlinkUser ends the user's SSO sessions, revokes the tokens from SSO logins, and denies new logins.
 	UnlinkUser(ctx context.Context, in *UnlinkUserRequest, opts ...grpc.CallOption) (*UserReply, error)
-	// SetLinkByName ends linking by name, with which an SSO login reaches a local user of the same name without a link.
-	// It returns INVALID_ARGUMENT if enabled is set.
-	SetLinkByName(ctx context.Context, in *SetLinkByNameRequest, opts ...grpc.CallOption) (*SetLinkByNameReply, error)
 	// GetSparkSettings returns what the caller's Spark clients need, including the caller's secret.
 	GetSparkSettings(ctx context.Context, in *GetSparkSettingsRequest, opts ...grpc.CallOption) (*SparkSettings, error)
 }
@@ -150,16 +146,6 @@ func (c *usersClient) UnlinkUser(ctx context.Context, in *UnlinkUserRequest, opt
 	return out, nil
 }
 
-func (c *usersClient) SetLinkByName(ctx context.Context, in *SetLinkByNameRequest, opts ...grpc.CallOption) (*SetLinkByNameReply, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(SetLinkByNameReply)
-	err := c.cc.Invoke(ctx, Users_SetLinkByName_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
 func (c *usersClient) GetSparkSettings(ctx context.Context, in *GetSparkSettingsRequest, opts ...grpc.CallOption) (*SparkSettings, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(SparkSettings)
@@ -190,9 +176,6 @@ type UsersServer interface {
 	LinkUser(context.Context, *LinkUserRequest) (*UserReply, error)
 	// UnlinkUser ends the user's SSO sessions, revokes the tokens from SSO logins, and denies new logins.
 	UnlinkUser(context.Context, *UnlinkUserRequest) (*UserReply, error)
-	// SetLinkByName ends linking by name, with which an SSO login reaches a local user of the same name without a link.
-	// It returns INVALID_ARGUMENT if enabled is set.
-	SetLinkByName(context.Context, *SetLinkByNameRequest) (*SetLinkByNameReply, error)
 	// GetSparkSettings returns what the caller's Spark clients need, including the caller's secret.
 	GetSparkSettings(context.Context, *GetSparkSettingsRequest) (*SparkSettings, error)
 	mustEmbedUnimplementedUsersServer()
@@ -228,9 +211,6 @@ func (UnimplementedUsersServer) LinkUser(context.Context, *LinkUserRequest) (*Us
 }
 func (UnimplementedUsersServer) UnlinkUser(context.Context, *UnlinkUserRequest) (*UserReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method UnlinkUser not implemented")
-}
-func (UnimplementedUsersServer) SetLinkByName(context.Context, *SetLinkByNameRequest) (*SetLinkByNameReply, error) {
-	return nil, status.Error(codes.Unimplemented, "method SetLinkByName not implemented")
 }
 func (UnimplementedUsersServer) GetSparkSettings(context.Context, *GetSparkSettingsRequest) (*SparkSettings, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetSparkSettings not implemented")
@@ -400,24 +380,6 @@ func _Users_UnlinkUser_Handler(srv interface{}, ctx context.Context, dec func(in
 	return interceptor(ctx, in, info, handler)
 }
 
-func _Users_SetLinkByName_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(SetLinkByNameRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(UsersServer).SetLinkByName(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Users_SetLinkByName_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(UsersServer).SetLinkByName(ctx, req.(*SetLinkByNameRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
 func _Users_GetSparkSettings_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(GetSparkSettingsRequest)
 	if err := dec(in); err != nil {
@@ -474,10 +436,6 @@ var Users_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "UnlinkUser",
 			Handler:    _Users_UnlinkUser_Handler,
-		},
-		{
-			MethodName: "SetLinkByName",
-			Handler:    _Users_SetLinkByName_Handler,
 		},
 		{
 			MethodName: "GetSparkSettings",

@@ -31,8 +31,6 @@ func (a *api) addUsers(users clusterpb.UsersServer) {
 		summary: "Let an account at the OIDC provider log in as a user"}, u.link)
 	register(a, route{pattern: "DELETE /v1/users/{name}/link", id: "unlinkUser", rpc: "Users/UnlinkUser",
 		summary: "End and deny the SSO logins of a user"}, u.unlink)
-	register(a, route{pattern: "PUT /v1/sso", id: "setLinkByName", rpc: "Users/SetLinkByName",
-		summary: "End linking by name; linkByName must be false"}, u.setLinkByName)
 }
 
 // ByUser is the parameter of operations on one user.
@@ -153,17 +151,6 @@ func (u usersAPI) link(ctx context.Context, in *linkUserInput) (*view.UserChange
 func (u usersAPI) unlink(ctx context.Context, in *ByUser) (*view.UserChange, error) {
 	reply, err := replay.Do(ctx, u.users.UnlinkUser, &clusterpb.UnlinkUserRequest{Name: in.Name})
 	return view.UserChangeOf(reply), err
-}
-
-type ssoSettings struct {
-	LinkByName bool `json:"linkByName"`
-}
-
-type ssoInput struct{ Body ssoSettings }
-
-func (u usersAPI) setLinkByName(ctx context.Context, in *ssoInput) (*view.NameLinking, error) {
-	reply, err := replay.Do(ctx, u.users.SetLinkByName, &clusterpb.SetLinkByNameRequest{Enabled: in.Body.LinkByName})
-	return view.NameLinkingOf(reply), err
 }
 
 type removeUserInput struct {

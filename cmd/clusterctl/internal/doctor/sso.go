@@ -28,9 +28,7 @@ func (d *doctor) singleSignOn(ctx context.Context) []diagnose.Finding {
 }
 
 func ssoFindings(list *view.UserList) (out []diagnose.Finding) {
-	used := false
 	for _, u := range list.Users {
-		used = used || u.OIDC
 		if !u.OIDC || u.Removed != 0 || u.Link == view.LinkAdministrator {
 			continue
 		}
@@ -39,7 +37,7 @@ func ssoFindings(list *view.UserList) (out []diagnose.Finding) {
 		case len(u.IssuedTokens) > 0:
 			text = "this SSO user holds tokens that an administrator issued: " + strings.Join(u.IssuedTokens, ", ")
 		case u.Link == view.LinkName:
-			text = "a provider account reaches this local user by name alone"
+			text = "SSO logins are denied: only the name connects this local user to a provider account"
 		case u.Subject == "" && !u.ProviderRole && u.Role == fsm.RoleAdministrator.String():
 			text = "this SSO user was made an administrator, and is not bound to a provider account yet"
 		default:
@@ -53,11 +51,6 @@ func ssoFindings(list *view.UserList) (out []diagnose.Finding) {
 		out = append(out, diagnose.Finding{Check: "sso", Level: diagnose.Warning, Where: "user " + u.Name, Text: text,
 			Advice: fmt.Sprintf("if both are the same person, run %s; otherwise run clusterctl users unlink %s, "+
 				"then clusterctl users rotate %[2]s", link, name)})
-	}
-	if used && list.LinkByName {
-		out = append(out, diagnose.Finding{Check: "sso", Level: diagnose.Warning,
-			Text:   "linking by name is on: a provider account can log in as a local user of the same name",
-			Advice: "run clusterctl masters finish-upgrade, which ends it"})
 	}
 	return out
 }

@@ -8,7 +8,7 @@ import (
 )
 
 func TestSSOFindings(t *testing.T) {
-	list := &view.UserList{LinkByName: true, Users: []view.User{
+	list := &view.UserList{Users: []view.User{
 		{Name: "local", IssuedTokens: []string{"t1"}},
 		{Name: "sso", OIDC: true, Link: view.LinkLogin, Tokens: []string{"t2"}},
 		{Name: "admin", OIDC: true, Link: view.LinkLogin, IssuedTokens: []string{"t3"}},
@@ -21,7 +21,7 @@ func TestSSOFindings(t *testing.T) {
 	for _, f := range ssoFindings(list) {
 		got = append(got, f.Where)
 	}
-	if want := []string{"user admin", "user by-name", "user promoted", ""}; !slices.Equal(got, want) {
+	if want := []string{"user admin", "user by-name", "user promoted"}; !slices.Equal(got, want) {
 		t.Errorf("findings for %q, want %q", got, want)
 	}
 	list.Users = list.Users[:1]
