@@ -11,7 +11,7 @@ import (
 // match only patterns that do too, and ** stands for any number of directories. Relative patterns
 // begin in dir, and so do their results. Braces are not special; a shell expands them beforehand.
 func Glob(dir, pattern string) ([]string, error) {
-	if _, err := PortablePattern(pattern); err != nil {
+	if err := CheckPattern(pattern); err != nil {
 		return nil, err
 	}
 	g := globber{dir: dir}

@@ -21,27 +21,18 @@ type element struct {
 type atom struct {
 	star, negated bool
 	ranges        []runeRange
-	// portable is the same in the syntax of filepath.Match.
-	portable string
 }
 
 type runeRange struct{ first, last rune }
 
-// PortablePattern checks a shell pattern and returns it in the syntax of filepath.Match, which is what
-// executors of earlier versions read. The result means the same to [Glob].
-func PortablePattern(pattern string) (string, error) {
-	elements := strings.Split(pattern, "/")
-	for i, text := range elements {
-		e, err := parseElement(text)
-		if err != nil {
-			return "", fmt.Errorf("pattern %q: %w", pattern, err)
-		}
-		elements[i] = ""
-		for _, a := range e.atoms {
-			elements[i] += a.portable
+// CheckPattern returns an error if a shell pattern is malformed.
+func CheckPattern(pattern string) error {
+	for text := range strings.SplitSeq(pattern, "/") {
+		if _, err := parseElement(text); err != nil {
+			return fmt.Errorf("pattern %q: %w", pattern, err)
 		}
 	}
-	return strings.Join(elements, "/"), nil
+	return nil
 }
 
 // isLiteral reports whether a pattern can match only one path.
@@ -57,7 +48,7 @@ func (a atom) isLiteral() bool {
 func parseElement(text string) (element, error) {
 	e := element{text: text}
 	for rest := text; rest != ""; {
-		a, size := atom{portable: rest[:1]}, 1
+		a, size := atom{}, 1
 		switch rest[0] {
 		case '*':
 			a.star = true
@@ -71,10 +62,7 @@ func parseElement(text string) (element, error) {
 		default:
 			var r rune
 			r, size = nextEscaped(rest)
-			a = atom{ranges: []runeRange{{r, r}}, portable: strings.TrimPrefix(rest[:size], `\`)}
-			if strings.ContainsRune(`*?[\`, r) {
-				a.portable = `[\` + string(r) + `]`
-			}
+			a = atom{ranges: []runeRange{{r, r}}}
 		}
 		e.atoms, rest = append(e.atoms, a), rest[size:]
 	}
@@ -103,7 +91,6 @@ func parseBracket(text string) (a atom, size int, err error) {
 	if a.negated = strings.HasPrefix(rest, "!") || strings.HasPrefix(rest, "^"); a.negated {
 		rest = rest[1:]
 	}
-	hasClass := false
 	for first := true; first || !strings.HasPrefix(rest, "]"); first = false {
 		if rest == "" {
 			return a, 0, fmt.Errorf("%w: [ without ]; write [[] to match it", filepath.ErrBadPattern)
@@ -113,7 +100,8 @@ func parseBracket(text string) (a atom, size int, err error) {
 			if err != nil {
 				return a, 0, err
 			}
-			a.ranges, rest, hasClass = append(a.ranges, ranges...), after, true
+			a.ranges = append(a.ranges, ranges...)
+			rest = after
 			continue
 		}
 		low, n := nextEscaped(rest)
@@ -124,12 +112,7 @@ func parseBracket(text string) (a atom, size int, err error) {
 		}
 		a.ranges = append(a.ranges, runeRange{low, high})
 	}
-	size = len(text) - len(rest) + 1
-	a.portable = text[:size]
-	if _, err := filepath.Match(a.portable, ""); err != nil || hasClass || text[1] == '!' {
-		a.portable = formatBracket(a)
-	}
-	return a, size, nil
+	return a, len(text) - len(rest) + 1, nil
 }
 
 // cutClass splits off the [:name:], [=name=] or [.name.] at the beginning of text.
@@ -139,27 +122,6 @@ func cutClass(text string) (name, after string, ok bool) {
 	}
 	name, after, ok = strings.Cut(text[2:], text[1:2]+"]")
 	return name, after, ok && (len(name) == 1 || !strings.Contains(name, "]"))
-}
-
-func formatBracket(a atom) string {
-	var b strings.Builder
-	b.WriteByte('[')
-	if a.negated {
-		b.WriteByte('^')
-	}
-	write := func(r rune) {
-		if strings.ContainsRune(`\]-^![:=.`, r) {
-			b.WriteByte('\\')
-		}
-		b.WriteRune(r)
-	}
-	for _, r := range a.ranges {
-		if write(r.first); r.last != r.first {
-			b.WriteByte('-')
-			write(r.last)
-		}
-	}
-	return b.String() + "]"
 }
 
 func isDigit(r rune) bool { return '0' <= r && r <= '9' }

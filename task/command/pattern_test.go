@@ -1,6 +1,7 @@
 package command
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestGlobAsBash compares random patterns with bash, and their portable forms with filepath.Match.
+// TestGlobAsBash compares random patterns with bash.
 func TestGlobAsBash(t *testing.T) {
 	bash, dir := testtool.Path(t, "bash"), t.TempDir()
 	names := []string{"a", "b", "A", "1", "ab", "a1", "1a", "a-", "-", "]", "!", "^", "a]", ".a", "a.b", "a b", "é",
@@ -36,23 +37,10 @@ func TestGlobAsBash(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := strings.FieldsFunc(string(out), func(r rune) bool { return r == '\n' })
-		portable, err := PortablePattern(pattern)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, p := range []string{pattern, portable} {
-			got, err := Glob(dir, p)
-			got = slices.DeleteFunc(got, func(name string) bool { return !slices.Contains(names, name) }) // . and ..
-			if err != nil || !slices.Equal(got, want) {
-				t.Fatalf("%.80s: got %q, %v; bash has %q", p, got, err, want)
-			}
-		}
-		for _, name := range names {
-			got, err := filepath.Match(portable, name)
-			if simple := name[0] != '.' && !strings.ContainsAny(name, "é€"); err != nil ||
-				simple && got != slices.Contains(want, name) {
-				t.Fatalf("%s: filepath.Match says %t, %v for %q", pattern, got, err, name)
-			}
+		got, err := Glob(dir, pattern)
+		got = slices.DeleteFunc(got, func(name string) bool { return !slices.Contains(names, name) }) // . and ..
+		if err != nil || !slices.Equal(got, want) {
+			t.Fatalf("%.80s: got %q, %v; bash has %q", pattern, got, err, want)
 		}
 	})
 }
@@ -62,12 +50,8 @@ func FuzzPattern(f *testing.F) {
 		f.Add(seed, "é1")
 	}
 	f.Fuzz(func(t *testing.T, pattern, name string) {
-		portable, err := PortablePattern(pattern)
-		if err != nil {
-			return
-		}
-		if again, err := PortablePattern(portable); err != nil || again != portable {
-			t.Errorf("%q became %q, then %q, %v", pattern, portable, again, err)
+		if err := CheckPattern(pattern); err != nil && !errors.Is(err, filepath.ErrBadPattern) {
+			t.Errorf("error for %q = %v, want ErrBadPattern", pattern, err)
 		}
 		Covers(pattern, name)
 	})

@@ -168,7 +168,7 @@ var errNoMatch = errors.New("no file matches")
 func CheckCollectPattern(pattern string) error {
 	alternatives, err := expandBraces(pattern)
 	for i := 0; i < len(alternatives) && err == nil; i++ {
-		if _, err = command.PortablePattern(alternatives[i]); err == nil && !filepath.IsLocal(alternatives[i]) {
+		if err = command.CheckPattern(alternatives[i]); err == nil && !filepath.IsLocal(alternatives[i]) {
 			err = errors.New("use a pattern inside the task directory, such as 'out/*'")
 		}
 	}

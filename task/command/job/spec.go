@@ -203,19 +203,14 @@ func (s *Spec) Command(item Item) command.Command {
 	return c
 }
 
-// patterns returns a pattern of Collect without braces, in the syntax that all executors know.
+// patterns returns a pattern of Collect without braces.
 func (s *Spec) patterns(item Item, pattern string) (patterns []string) {
 	alternatives, err := expandBraces(pattern)
 	if err != nil { // CheckPattern has rejected it, unless an earlier version submitted it
 		alternatives = []string{pattern}
 	}
 	for _, text := range alternatives {
-		for _, word := range s.parse(text).words(item, asPattern) {
-			if portable, err := command.PortablePattern(word); err == nil {
-				word = portable
-			}
-			patterns = append(patterns, word)
-		}
+		patterns = append(patterns, s.parse(text).words(item, asPattern)...)
 	}
 	return patterns
 }
