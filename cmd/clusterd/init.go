@@ -130,9 +130,7 @@ func (n *newCluster) make() error {
 	bundle.Masters, bundle.Setup = len(n.hosts), n.site
 	// The work in a used directory may still need the upgrade of a cluster without certificates.
 	_, err = os.Stat(filepath.Join(n.dataDir, storage.LogFile))
-	if errors.Is(err, fs.ErrNotExist) {
-		bundle.Generation = authority.LastGeneration
-	}
+	bundle.NewCluster = errors.Is(err, fs.ErrNotExist)
 	credentials, err := issuer.CredentialsWith(bundle, authority.Master, n.id)
 	if err != nil {
 		return err

@@ -48,9 +48,8 @@ func TestInit(t *testing.T) {
 	if first, err := token.ReadFirst(filepath.Join(dir, "m1", "security")); err != nil || first != nil {
 		t.Errorf("a backup of the credentials would bring the first tokens back: %v, %v", first, err)
 	}
-	if c, err := authority.Load(filepath.Join(dir, "m1", "security")); err != nil ||
-		c.Bundle().Generation != authority.LastGeneration {
-		t.Errorf("a worker of 0.9.0 would not get the present defaults: %v", err)
+	if c, err := authority.Load(filepath.Join(dir, "m1", "security")); err != nil || hadNoDriverFiles(new(c.Bundle())) {
+		t.Errorf("the new cluster counts as one whose drivers had no spark-defaults.conf: %v", err)
 	}
 	ports := newPorts(t, 2)
 	tokenFor := func(role string) string {

@@ -11,8 +11,6 @@ import (
 	"github.com/firesteel/firesteel/internal/backup/storedfiles"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 )
 
 // ListJobRecords implements clusterpb.JobsServer.
@@ -45,9 +43,6 @@ func (s *Server) ListJobRecords(
 // syncJobsOf copies the records of completed jobs from another master.
 func (s *Server) syncJobsOf(ctx context.Context, master string) error {
 	messages, err := listOf(ctx, s, master, clusterpb.JobsClient.ListJobRecords, s.mergedJobs.get(master))
-	if status.Code(err) == codes.Unimplemented { // 0.9.0
-		return nil
-	}
 	if err != nil || len(messages) == 0 {
 		return err
 	}

@@ -89,9 +89,7 @@ def _send(spark: SparkSession, packed: Any) -> dict[str, str]:
     missing = []
     if spark.conf.get(_PROJECT, None) != properties[_PROJECT]:
         missing.append(packed["archive"])
-    attributes = packed.get("attributes")
-    if not attributes:
-        raise Error("clusterctl is older than 0.9.0: install the version of this firesteel package")
+    attributes = packed["attributes"]
     properties[_PATH] += ":" + attributes.rpartition("#")[2]
     if missing or spark.conf.get(_PATH, None) != properties[_PATH]:
         missing.append(attributes)

@@ -147,10 +147,6 @@ class Sessions(Case):
         self.rejects("cannot change the project", project="reports")
         self.assertIs(firesteel.session("reports"), spark)
 
-    def test_older_clusterctl(self) -> None:
-        respond("project", {"properties": {"spark.firesteel.python.project": "packed"}, "archive": "/a.tar#packed"})
-        self.rejects("clusterctl is older than 0.9.0", project="shop")
-
     def test_other_catalog(self) -> None:
         spark = in_thread(firesteel.session, conf={CATALOG: "sales"})
         self.rejects("team catalog not selected", conf={CATALOG: "finance"})

@@ -27,9 +27,6 @@ const (
 // ErrNone means that a directory has no credentials: the machine has not joined a cluster yet.
 var ErrNone = errors.New("this host has no credentials")
 
-// LastGeneration is the Bundle.Generation with which daemons of 0.9.0 have the defaults of later releases.
-const LastGeneration = 3
-
 // Bundle has the secrets that the machines of a cluster share. It never is in Raft's log or in a
 // snapshot: masters send it to each other, and to workers without the key of the authority.
 type Bundle struct {
@@ -54,11 +51,10 @@ type Bundle struct {
 	OldSparkSecrets []string `json:"old_spark_secrets,omitempty"`
 	// Masters is how many masters clusterd init was told of: as many get a vote.
 	Masters int `json:"masters"`
-	// Generation, NewCluster and NewWorkers select the defaults of releases before 0.10.0. Daemons of 0.9.0 read them,
-	// and the upgrade of existing work depends on the first two.
+	// Generation or NewCluster is set unless releases before 0.10.0 gave this cluster's drivers no spark-defaults.conf
+	// by default. The conversion of old data depends on that.
 	Generation int  `json:"generation,omitempty"`
 	NewCluster bool `json:"new_cluster,omitempty"`
-	NewWorkers bool `json:"new_workers,omitempty"`
 	// Setup is what clusterd setup has chosen for all hosts, in JSON. It is empty after clusterd init.
 	Setup string `json:"setup,omitempty"`
 	// Seeds are the gossip addresses of masters when this machine got the bundle; empty on the first

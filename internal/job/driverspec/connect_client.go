@@ -11,10 +11,6 @@ import (
 	"github.com/firesteel/firesteel/internal/config/appconf"
 )
 
-// ClientCheckPath is where a gateway responds with 204 No Content. A worker of 0.9.0 waits for that before it starts
-// a script.
-const ClientCheckPath = "/firesteel/check"
-
 // A worker serves HTTP for each run, behind a serverrelay.Relay. Requests have the run's token.
 const (
 	// ClientPortParameter has the port in the run's URL. An adopted run from before 0.7.0 has none, and configures

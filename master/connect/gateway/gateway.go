@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/firesteel/firesteel/fsm"
-	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/lib/goroutines"
 	"github.com/firesteel/firesteel/lib/limits"
@@ -130,10 +129,6 @@ func (g *Gateway) Server() *http.Server {
 
 // ServeHTTP implements http.Handler.
 func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.URL.Path == driverspec.ClientCheckPath {
-		w.WriteHeader(http.StatusNoContent)
-		return
-	}
 	if r.ProtoMajor != 2 || r.Method != http.MethodPost ||
 		!strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
 		http.Error(w, "This is the Spark Connect port: use a Spark client with the URL sc://HOST:PORT.",

@@ -14,8 +14,6 @@ import (
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/task/command"
 	"github.com/firesteel/firesteel/task/command/job"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 )
 
 // A request is a storedSpec, then sections: the shared files, the standard input, and one for each item
@@ -33,9 +31,6 @@ var commonFiles = []string{command.SharedFiles, command.Stdin}
 // CheckSize returns an error if a job with that many bytes of inputs would exceed the user's quota.
 func (c Client) CheckSize(ctx context.Context, bytes int64) error {
 	_, err := call(ctx, c, clusterpb.JobsClient.CheckJobSize, &clusterpb.CheckJobSizeRequest{Bytes: bytes})
-	if status.Code(err) == codes.Unimplemented { // a master of 0.9.0 checks only the chunks
-		return nil
-	}
 	return err
 }
 
