@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/firesteel/firesteel/test/harness/cluster"
@@ -18,17 +17,13 @@ import (
 	"github.com/google/uuid"
 )
 
-const (
-	// lastWithOldSupervisor is 0.6.0, whose supervisor cannot run the current agent.
-	lastWithOldSupervisor = "0b6decc0"
-	// lastUnsupported is 0.8.0, the last release from which no rolling upgrade works.
-	lastUnsupported = "a85e849d"
-)
+// lastUnsupported is 0.9.0, the last release from which no rolling upgrade works.
+const lastUnsupported = "2cb43f2f"
 
-// newOlderWorker returns a cluster of the previous release, whose only worker runs the clusterd of a commit.
-func newOlderWorker(t *testing.T, commit string, cfg cluster.Config) (f *fixture, previous, current version) {
+// newOlderWorker returns a cluster of the previous release, whose only worker runs the clusterd of lastUnsupported.
+func newOlderWorker(t *testing.T, cfg cluster.Config) (f *fixture, previous, current version) {
 	previous, current = versions(t, released.Latest())
-	older := version{name: commit, clusterd: released.Program(t, commit, "./cmd/clusterd")}
+	older := version{name: lastUnsupported, clusterd: released.Program(t, lastUnsupported, "./cmd/clusterd")}
 	cfg.Masters = 1
 	cfg.Workers = 1
 	f = newFixture(t, previous, cfg)
@@ -71,80 +66,39 @@ func (f *fixture) expectResponse(p *scripted.Process) {
 	f.must(err)
 }
 
-// upgradeFindings returns the lines of doctor about processes from before 0.9.0.
-func (f *fixture) upgradeFindings(v version) string {
-	f.Helper()
-	return f.sh(v, "clusterctl doctor --no-canary | grep 'before 0.9.0' || true")
-}
-
-func TestDoctorListsOnlyProcessesOfOlderReleases(t *testing.T) {
+// A supervisor and a driver outlast reloads, so they can be older than the previous release.
+func TestOlderDriverOutlastsTwoUpgrades(t *testing.T) {
 	t.Parallel()
-	f, previous, current := newOlderWorker(t, lastUnsupported, cluster.Config{})
-	w := f.Workers[0]
-	olderID, olderProcess := f.startSupervised("older")
-	f.must(f.reloadWith(previous))
-	previousID, _ := f.startSupervised("previous")
-	f.restartOnlyMaster(current)
-	f.until(current, "clusterctl worker reload "+w.ID)
-	currentID, _ := f.startSupervised("current")
-
-	findings := f.upgradeFindings(current)
-	for text, want := range map[string]bool{"supervisor": true, olderID: true, previousID: false, currentID: false} {
-		if listed := strings.Contains(findings, text); listed != want {
-			t.Errorf("doctor lists %s: %t, want %t", text, listed, want)
-		}
-	}
-
-	f.must(olderProcess.Send("exit 1"))
-	restarted, err := f.drivers.WaitProcess(f.ctx, "older", 2)
-	f.must(err)
-	if restarted.Run != olderProcess.Run {
-		t.Errorf("the older driver was restarted in %s, want %s", restarted.Run, olderProcess.Run)
-	}
-
-	f.install(previous)
-	f.must(w.Term(f.ctx))
-	f.waitWorker(w, "DEAD")
-	f.startWorker(w)
-	f.must(f.reloadWith(current))
-	if findings := f.upgradeFindings(current); findings != "" {
-		t.Errorf("doctor lists processes of a worker that the previous release has started:\n%s", findings)
-	}
-}
-
-func TestReloadUnderAnOlderSupervisorFailsAndLosesNothing(t *testing.T) {
-	t.Parallel()
-	f, previous, current := newOlderWorker(t, lastWithOldSupervisor, cluster.Config{})
+	f, previous, current := newOlderWorker(t, cluster.Config{})
 	id, process := f.startSupervised("older")
 	f.must(f.reloadWith(previous))
 	f.restartOnlyMaster(current)
-	f.until(current, "clusterctl doctor --no-canary | grep 'not checked for processes'")
-
-	err := f.reloadWith(current)
-	if err == nil || !strings.Contains(err.Error(), "drain and restart this worker") {
-		t.Errorf("reload: error = %v, want the remedy", err)
-	}
+	f.until(current, "clusterctl worker reload "+f.Workers[0].ID)
 	f.expectResponse(process)
 	f.waitDriver(id, "RUNNING")
-	f.startSupervised("later")
-	if count := len(f.drivers.Processes("older")); count != 1 {
-		t.Errorf("the driver has had %d processes, want 1", count)
+	f.startSupervised("current")
+
+	f.must(process.Send("exit 1"))
+	restarted, err := f.drivers.WaitProcess(f.ctx, "older", 2)
+	f.must(err)
+	if restarted.Run != process.Run {
+		t.Errorf("the older driver was restarted in %s, want %s", restarted.Run, process.Run)
 	}
 }
 
 func TestOlderWorkerIsRefusedWithTheUpgradeStep(t *testing.T) {
 	t.Parallel()
-	f, _, current := newOlderWorker(t, lastUnsupported, cluster.Config{})
+	f, _, current := newOlderWorker(t, cluster.Config{})
 	w := f.Workers[0]
 	_, process := f.startSupervised("older")
 	mark := w.Process().Mark()
 	f.restartOnlyMaster(current)
 
-	const reason = "older than 0.9.0.*upgrade-from-earlier.md"
+	const reason = "older than 0.10.0.*upgrade-from-earlier.md"
 	_, err := w.Process().WaitNext(f.ctx, mark, regexp.MustCompile(reason))
 	f.must(err)
 	f.until(current, "clusterctl status | grep 'REJECTED.*"+reason+"'")
-	f.until(current, "clusterctl doctor --no-canary | grep 'registration rejected.*older than 0.9.0'")
+	f.until(current, "clusterctl doctor --no-canary | grep 'registration rejected.*older than 0.10.0'")
 	if logged := f.Masters[0].Process().Find(regexp.MustCompile(reason)); len(logged) != 1 {
 		t.Errorf("the leader has logged the refusal %d times, want once", len(logged))
 	}
@@ -160,11 +114,11 @@ print(spark.conf.get("visits"), flush=True)
 os._exit(0)
 `
 
-func TestOlderConnectServerAcceptsNoNewSession(t *testing.T) {
+func TestOlderConnectServerKeepsOnlyItsSession(t *testing.T) {
 	t.Parallel()
 	connect, err := spark.FindConnectClient()
 	scope.Must(t, err)
-	f, previous, current := newOlderWorker(t, lastUnsupported, cluster.Config{Homes: []spark.Release{connect.Server},
+	f, previous, current := newOlderWorker(t, cluster.Config{Homes: []spark.Release{connect.Server},
 		Cores: 8, Memory: 8192, MasterArgs: cluster.ConnectArgs})
 	f.must(os.WriteFile(filepath.Join(f.home, "visit.py"), []byte(countVisits), 0o644))
 	gateway, err := f.ConnectBalancer(f.ctx)
@@ -176,16 +130,10 @@ func TestOlderConnectServerAcceptsNoNewSession(t *testing.T) {
 	open := uuid.NewString()
 	f.expect(previous, visit("older", open), "^1$")
 	f.must(f.reloadWith(previous))
-	f.expect(previous, visit("previous", uuid.NewString()), "^1$")
 	f.restartOnlyMaster(current)
 	f.until(current, "clusterctl worker reload "+f.Workers[0].ID)
 
 	f.expect(current, visit("older", open), "^2$")
-	f.expect(current, visit("previous", uuid.NewString()), "^1$")
-	listed := regexp.MustCompile(`Spark Connect server (\S+)`).FindAllStringSubmatch(f.upgradeFindings(current), -1)
-	if len(listed) != 1 {
-		t.Fatalf("doctor lists the servers %q, want only the older one", listed)
-	}
 	f.expect(current, visit("older", uuid.NewString()), "^1$")
 	f.expect(current, "clusterctl connect list", `older\+2`)
 	f.expect(current, visit("older", open), "^3$")
