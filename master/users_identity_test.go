@@ -2,8 +2,6 @@ package master
 
 import (
 	"io"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -20,21 +18,18 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// openLinkingByName returns a master of a cluster that links by name, because its upgrade is not finished.
+// openLinkingByName returns a master whose logins leave the records of a release before 0.10.0.
 func openLinkingByName(t *testing.T) *guarded {
 	t.Helper()
-	data := filepath.Join(t.TempDir(), "m1")
-	if err := os.CopyFS(data, os.DirFS(filepath.Join(keptDir(fsm.LiveFormat), "data"))); err != nil {
-		t.Fatal(err)
-	}
-	g := openGuarded(t, withSparkSecret, func(cfg *Config) { cfg.DataDir = data })
+	g := openGuarded(t, withSparkSecret)
 	g.must(propose[none](t.Context(), g.Master, &fsm.SetLinkByName{Enabled: true}))
 	return g
 }
 
-func (g *guarded) finishUpgrade() {
+// endLinkingByName does what the conversion of such records does, before a master serves them.
+func (g *guarded) endLinkingByName() {
 	g.Helper()
-	g.must(g.quorum.FinishUpgrade(g.Context()))
+	g.must(propose[none](g.Context(), g.Master, &fsm.SetLinkByName{At: now()}))
 }
 
 func ssoAccount(name, subject, role string) access.Session {
@@ -83,96 +78,80 @@ func (g *guarded) wantCaller(credential, want string) {
 	}
 }
 
-// An upgraded cluster protects what administrators have assigned, and ends linking by name with its upgrade.
+// An upgraded cluster protects what administrators have assigned, and keeps only the logins that have a link.
 func TestLoginsInAnUpgradedCluster(t *testing.T) {
 	t.Parallel()
 	g := openLinkingByName(t)
-	first, ana := g.token("admin", fsm.RoleAdministrator), g.token("ana", fsm.RoleSubmitter)
+	first := g.token("admin", fsm.RoleAdministrator)
+	ana := g.token("ana", fsm.RoleSubmitter)
 	admin := clusterpb.NewUsersClient(g.conn(first))
 	g.must(admin.AddUser(t.Context(), &clusterpb.AddUserRequest{Name: "ben", Role: "operator"}))
+	g.must(admin.AddUser(t.Context(), &clusterpb.AddUserRequest{Name: "dee", Role: "submitter"}))
 	g.must(admin.AddUser(t.Context(), &clusterpb.AddUserRequest{Name: "root", Role: "administrator"}))
 	g.webLogin(ssoAccount("cy", "c", "submitter"))
 	cy := g.token("cy", fsm.RoleSubmitter)
 	ben := ssoAccount("ben", "b", "submitter")
+	sessionOfBen := g.webLogin(ben)
+	tokenOfBen := g.cliLogin(ben)
+	g.wantCaller(tokenOfBen, "ben (submitter)")
+	dee := ssoAccount("dee", "d", "submitter")
+	tokenOfDee := g.cliLogin(dee)
+
+	// The conversion links only dee, because a link would make ben's account an operator.
+	g.must(admin.LinkUser(t.Context(), &clusterpb.LinkUserRequest{Name: "dee", Issuer: dee.Issuer, Subject: "d"}))
+	g.endLinkingByName()
+	g.wantCaller(tokenOfDee, "dee (submitter)")
+	g.wantCaller(g.webLogin(dee), "dee (submitter)")
+	g.wantCaller(sessionOfBen, "log in again")
+	g.wantCaller(tokenOfBen, "revoked")
+	g.wantDenied(ben, "not linked to the local user ben")
+
 	g.wantDenied(ssoAccount("admin", "x", "viewer"), "not linked to the administrator admin")
 	g.wantDenied(ssoAccount("root", "y", "administrator"), "clusterctl users link root --subject y")
 	g.wantCaller(first, "admin (administrator)")
 
-	g.wantCaller(g.webLogin(ssoAccount("ana", "a", "viewer")), "ana (viewer)")
-	g.wantCLIDenied(ssoAccount("ana", "a", "submitter"), "clusterctl users add ana --role submitter")
+	g.wantDenied(ssoAccount("ana", "a", "submitter"), "clusterctl users add ana --role submitter")
 	g.wantCaller(ana, "ana (submitter)")
 	if _, managed := g.fsm.State().UserRecord("ana"); managed {
 		t.Error("a login has created a user, who has another Unix account, for the name of a token")
 	}
 
-	g.wantCaller(g.webLogin(ben), "ben (submitter)")
 	g.wantCaller(g.webLogin(ssoAccount("cy", "c", "viewer")), "cy (viewer)")
 	g.wantCaller(cy, "cy (submitter)")
-	session, text := g.webLogin(ben), g.cliLogin(ben)
-	g.wantCaller(text, "ben (submitter)")
-	g.wantDenied(ssoAccount("ben", "other", "operator"), "linked to another provider account")
-	dee := ssoAccount("dee", "d", "submitter")
-	g.must(admin.AddUser(t.Context(), &clusterpb.AddUserRequest{Name: "dee", Role: "submitter"}))
-	ofDee := g.cliLogin(dee)
-
-	// The upgrade asks for a managed user in place of ana's token.
-	_, err := g.quorum.FinishUpgrade(t.Context())
-	g.wantErrorWith(err, "run clusterctl users add ana")
-	g.must(admin.AddUser(t.Context(), &clusterpb.AddUserRequest{Name: "ana", Role: "submitter"}))
-	g.wantCaller(ana, "ana (submitter)")
-
-	// An explicit link would make ben's account an operator.
-	g.finishUpgrade()
-	g.wantCaller(ofDee, "dee (submitter)")
-	g.wantCaller(g.webLogin(dee), "dee (submitter)")
-	g.wantCaller(session, "log in again")
-	g.wantCaller(text, "revoked")
-	g.wantDenied(ben, "not linked to the local user ben")
-	g.wantDenied(ssoAccount("ana", "a", "viewer"), "not linked to the local user ana")
+	g.wantDenied(ssoAccount("cy", "other", "operator"), "linked to another provider account")
 	g.wantCaller(g.webLogin(ssoAccount("cy-renamed", "c", "submitter")), "cy (submitter)")
 }
 
 // In format 4, a login named like the first token demoted the only administrator.
 func TestLockedOutClusterIsRecovered(t *testing.T) {
 	t.Parallel()
-	for name, finished := range map[string]bool{"during the upgrade": false, "after the upgrade": true} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			g := openLinkingByName(t)
-			first, account := g.token("admin", fsm.RoleAdministrator), ssoAccount("admin", "x", "viewer")
-			text, record, err := token.New(token.Spec{Role: fsm.RoleViewer, Fingerprint: g.authority.Fingerprint(),
-				At: time.Now()})
-			g.must(nil, err)
-			g.must(propose[none](history.WithOrigin(t.Context(), &history.Origin{Via: history.ViaWeb}), g.Master,
-				&fsm.LoginUser{Name: "admin", Role: fsm.RoleViewer, Token: &record, At: record.Created,
-					Secret: fsm.UserSecret{Salt: make([]byte, 16), KeyID: "key"}}))
-			session, err := g.people.Sign(access.Session{User: "admin", Role: "viewer",
-				Generation: 1}.Begin(time.Now()))
-			g.must(nil, err)
-			g.wantCaller(first, "admin (viewer)")
-			if finished {
-				g.finishUpgrade()
-			}
+	g := openLinkingByName(t)
+	first, account := g.token("admin", fsm.RoleAdministrator), ssoAccount("admin", "x", "viewer")
+	text, record, err := token.New(token.Spec{Role: fsm.RoleViewer, Fingerprint: g.authority.Fingerprint(),
+		At: time.Now()})
+	g.must(nil, err)
+	g.must(propose[none](history.WithOrigin(t.Context(), &history.Origin{Via: history.ViaWeb}), g.Master,
+		&fsm.LoginUser{Name: "admin", Role: fsm.RoleViewer, Token: &record, At: record.Created,
+			Secret: fsm.UserSecret{Salt: make([]byte, 16), KeyID: "key"}}))
+	session, err := g.people.Sign(access.Session{User: "admin", Role: "viewer", Generation: 1}.Begin(time.Now()))
+	g.must(nil, err)
+	g.wantCaller(first, "admin (viewer)")
+	g.endLinkingByName()
 
-			conn, err := patientConn(credentialsOf(t, g.authority, authority.Master, "m1").Dial, g.RPCAddr())
-			g.must(nil, err)
-			defer conn.Close()
-			bob := g.cliLogin(ssoAccount("bob", "b", "submitter"))
-			g.must(nil, users.Reclaim(t.Context(), conn, "bob", io.Discard))
-			g.wantCaller(bob, "bob (submitter)")
-			g.must(nil, users.Reclaim(t.Context(), conn, "admin", io.Discard))
-			reset, err := clusterpb.NewAccessClient(conn).CreateToken(t.Context(),
-				&clusterpb.CreateTokenRequest{Role: "administrator", User: "admin", Replace: true})
-			g.must(nil, err)
-			for range 2 {
-				g.wantDenied(account, "not linked")
-				g.wantCaller(reset.GetText(), "admin (administrator)")
-				g.wantCaller(text, "revoked")
-				g.wantCaller(session, "log in again")
-				g.finishUpgrade()
-			}
-		})
-	}
+	conn, err := patientConn(credentialsOf(t, g.authority, authority.Master, "m1").Dial, g.RPCAddr())
+	g.must(nil, err)
+	defer conn.Close()
+	bob := g.cliLogin(ssoAccount("bob", "b", "submitter"))
+	g.must(nil, users.Reclaim(t.Context(), conn, "bob", io.Discard))
+	g.wantCaller(bob, "bob (submitter)")
+	g.must(nil, users.Reclaim(t.Context(), conn, "admin", io.Discard))
+	reset, err := clusterpb.NewAccessClient(conn).CreateToken(t.Context(),
+		&clusterpb.CreateTokenRequest{Role: "administrator", User: "admin", Replace: true})
+	g.must(nil, err)
+	g.wantDenied(account, "not linked")
+	g.wantCaller(reset.GetText(), "admin (administrator)")
+	g.wantCaller(text, "revoked")
+	g.wantCaller(session, "log in again")
 }
 
 // A login that could not be recorded gains nothing from a user who is added later.
