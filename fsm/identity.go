@@ -61,7 +61,7 @@ func (k *Token) FromLogin() bool {
 }
 
 // LinksByName reports whether a login may reach a local user of the same name without a link. That can be
-// so only while State.HasFormerDefaults.
+// so only before SameDefaultsFormat.
 func (s *State) LinksByName() bool { return s.begin().linksByName() }
 
 func (t *txn) linksByName() bool {

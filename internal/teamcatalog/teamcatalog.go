@@ -142,9 +142,7 @@ func File(catalogs []*clusterpb.TeamCatalog, defaultName string) map[string]stri
 	file := map[string]string{"default": defaultName}
 	for _, c := range catalogs {
 		file[c.GetName()+"/problem"] = c.GetProblem()
-		if c.GetGroup() != "" { // a leader of 0.9.0 sends none
-			file[c.GetName()+"/groupDirectory"] = storage.Name(c.GetGroup())
-		}
+		file[c.GetName()+"/groupDirectory"] = storage.Name(c.GetGroup())
 		for key, value := range c.GetProperties() {
 			file[c.GetName()+"/"+key] = value
 		}

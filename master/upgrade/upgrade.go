@@ -7,6 +7,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -59,7 +60,8 @@ func (u *Upgrader) isOlder(w *fsm.Worker) bool {
 
 func olderWorkerRefusal(w *fsm.Worker) *clusterpb.UpgradeItem {
 	item := &clusterpb.UpgradeItem{Kind: clusterpb.UpgradeItem_REFUSAL, Subject: "worker " + w.ID}
-	item.Text = fmt.Sprintf("Worker %s on %s still needs the new version, and runs %s. ", w.ID, w.Host, w.Version)
+	item.Text = fmt.Sprintf("Worker %s on %s still needs the new version, and runs %s. ", w.ID, w.Host,
+		cmp.Or(w.Version, "an unknown one"))
 	if w.Agent.Generation > 0 {
 		item.Text += "Install clusterd there, and reload the worker."
 		item.Remedy = "clusterctl worker reload " + shell.Quote(w.ID)

@@ -45,6 +45,13 @@ func TestFinishUpgradeListsEveryChange(t *testing.T) {
 	expectAll("the dry run", f.sh(current, "clusterctl masters finish-upgrade --dry-run"))
 	f.expectFormat(current, fsm.LiveFormat)
 
+	away := f.leaderLast()[0]
+	f.must(away.Kill())
+	for _, flag := range []string{"", "--dry-run"} {
+		f.expect(current, "! clusterctl masters finish-upgrade "+flag+" 2>&1", away.ID+` at \S+ does not respond`)
+	}
+	f.startMasters(0)
+
 	const callers = 4
 	leader := f.leaderLast()[2]
 	outputs := make([]string, callers)

@@ -60,7 +60,7 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	f.noComplaints()
 }
 
-// One follower with the new version is enough for a dry run, which the previous release does not mistake for the upgrade.
+// One follower with the new version is enough for a dry run. The previous release does not take it for the upgrade.
 func TestDryRunUnderAnOlderLeader(t *testing.T) {
 	t.Parallel()
 	old, current := versions(t, released.Latest())

@@ -81,8 +81,9 @@ func TestTablesAndScheduleFilesSurviveAnUpgrade(t *testing.T) {
 	appendTo := func(u *reference.User, flags, name, format, rows string) {
 		t.Helper()
 		u.Write("rows.py", appendRows)
+		const tables = "(?is)TABLE plain %[1]s name length %[2]s\n.*TABLE parts %[1]s length name %[2]s\n"
 		s.expectMatch(u.Account, "clusterctl submit --connect "+flags+" rows.py "+name,
-			fmt.Sprintf("(?is)TABLE plain %[1]s name length %[2]s\n.*TABLE parts %[1]s length name %[2]s\n", format, rows))
+			fmt.Sprintf(tables, format, rows))
 	}
 	runSchedules("2026-03-01")
 	appendTo(s.Ana, "", "old", "parquet", "old=3")

@@ -1,6 +1,7 @@
 // Package pinning plans what an upgrade writes into existing work, so that the work keeps its meaning when defaults
-// change. Such a value is a pin. Every pin comes with a change that the operator sees, and so does every changed default
-// that no pin can offset. The leader does this and not the state machine, because the values depend on the site's files.
+// change. Such a value is a pin. Every pin comes with a change that the operator sees, and so does every changed
+// default that no pin can offset. The leader does this and not the state machine, because the values depend on the
+// site's files.
 //
 // Data reaches the present defaults in up to two steps:
 //

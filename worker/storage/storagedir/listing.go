@@ -24,8 +24,7 @@ const (
 	// maxListings bounds the unfinished listings that are retained, and listingLifetime the wait for their next page.
 	maxListings     = 16
 	listingLifetime = 10 * time.Second
-	// listingSeparator follows the name in a page, before the ID of its listing. It sorts before every other byte, so
-	// a worker of 0.9.0, which takes the whole page for a name, continues at the same entry.
+	// listingSeparator follows the name in a page, before the ID of its listing. No name contains it.
 	listingSeparator = "\x00"
 )
 
