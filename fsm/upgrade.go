@@ -4,15 +4,16 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"maps"
+	"slices"
 
 	"github.com/firesteel/firesteel/fsm/history"
 )
 
 // UpgradeChange tells an operator of one effect of an upgrade. The leader writes its texts.
 type UpgradeChange struct {
-	Subject string `cbor:"1,keyasint"`           // such as "schedule ana/etl"
-	Text    string `cbor:"2,keyasint"`           // whole sentences
-	Remedy  string `cbor:"3,keyasint,omitempty"` // a command
+	Subject string `cbor:"1,keyasint"` // such as "schedule ana/etl"
+	Text    string `cbor:"2,keyasint"` // whole sentences
+	Remedy  string `cbor:"3,keyasint"` // a command that is safe to run as it is
 	// OfDefault is set if it concerns work that no stored value can reach, such as a user's next submission.
 	OfDefault bool `cbor:"4,keyasint,omitempty"`
 }
@@ -32,10 +33,15 @@ type SchedulePin struct {
 	Key ScheduleKey `cbor:"1,keyasint"`
 	// Properties are set in its definition.
 	Properties map[string]string `cbor:"2,keyasint,omitempty"`
-	// Catalog and AdmittedCatalog replace Schedule.Catalog and the catalog of its admission.
-	Catalog         *FixedCatalog `cbor:"3,keyasint,omitempty"`
-	AdmittedCatalog string        `cbor:"4,keyasint,omitempty"`
-	Pause           bool          `cbor:"5,keyasint,omitempty"`
+	// Catalog is nil if the schedule keeps its catalog.
+	Catalog *PinnedCatalog `cbor:"3,keyasint,omitempty"`
+	Pause   bool           `cbor:"4,keyasint,omitempty"`
+}
+
+// PinnedCatalog replaces Schedule.Catalog, and the catalog of the schedule's admission.
+type PinnedCatalog struct {
+	Fixed    *FixedCatalog `cbor:"1,keyasint,omitempty"`
+	Admitted string        `cbor:"2,keyasint,omitempty"`
 }
 
 // RefusalUpgradeOutdated is the reason code of a FinishUpgrade whose records have changed since it was planned.
@@ -47,8 +53,9 @@ const RefusalUpgradeOutdated = "upgrade-outdated"
 type FinishUpgrade struct {
 	To int `cbor:"1,keyasint"`
 	// Basis is the UpgradeBasis of the state for which the pins were planned.
-	Basis   []byte          `cbor:"2,keyasint"`
-	Pins    Pins            `cbor:"3,keyasint"`
+	Basis []byte `cbor:"2,keyasint"`
+	Pins  Pins   `cbor:"3,keyasint"`
+	// Changes are stored after those of a conversion.
 	Changes []UpgradeChange `cbor:"4,keyasint,omitempty"`
 	At      int64           `cbor:"5,keyasint"`
 }
@@ -63,15 +70,16 @@ func (c *FinishUpgrade) apply(t *txn) (any, *Refusal) {
 	if c.To <= done.Before {
 		return done, nil
 	}
-	basis := upgradeBasis(list(&t.schedules, nil), list(&t.catalogs, nil), t.counters.siteSettings())
-	if !bytes.Equal(basis, c.Basis) {
+	if !bytes.Equal(t.upgradeBasis(), c.Basis) {
 		return nil, &Refusal{CodeInvalid, RefusalUpgradeOutdated}
+	}
+	if refusal := t.checkPins(c.Pins); refusal != nil {
+		return nil, refusal
 	}
 	t.note(history.Event{Kind: history.FormatRaised, At: c.At})
 	t.raiseFormat(c.To)
 	t.writePins(c.Pins, c.At)
-	t.forgetConversion()
-	t.counters.Upgrade = &UpgradeRecord{Changes: c.Changes}
+	t.counters.Upgrade = &UpgradeRecord{Changes: slices.Concat(t.takeConversion(), c.Changes)}
 	return done, nil
 }
 
@@ -83,17 +91,17 @@ func (c *FinishUpgrade) action(result any) (action, subject string) {
 }
 
 // UpgradeBasis returns a hash of the definitions that pins depend on. Runs and other work do not change it.
-func (s *State) UpgradeBasis() []byte {
-	t := s.begin()
-	return upgradeBasis(list(&t.schedules, nil), list(&t.catalogs, nil), s.Settings())
-}
+func (s *State) UpgradeBasis() []byte { return s.begin().upgradeBasis() }
 
-func upgradeBasis(schedules []*Schedule, catalogs []*Catalog, settings SiteSettings) []byte {
+func (t *txn) upgradeBasis() []byte {
 	sum := sha256.New()
-	for _, sc := range schedules {
+	for _, sc := range list(&t.schedules, nil) {
 		sum.Write(marshal([]any{sc.Key, sc.Spec, sc.Catalog, sc.Admission.Catalog}))
 	}
-	sum.Write(marshal([]any{catalogs, settings}))
+	for _, u := range list(&t.users, nil) {
+		sum.Write(marshal([]any{u.Name, u.Number, u.Removed, u.DefaultCatalog}))
+	}
+	sum.Write(marshal([]any{list(&t.catalogs, nil), t.counters.siteSettings()}))
 	return sum.Sum(nil)
 }
 
@@ -102,6 +110,23 @@ func (s *State) WithPins(pins Pins, at int64) *State {
 	t := s.begin()
 	t.writePins(pins, at)
 	return t.commit()
+}
+
+// checkPins refuses pins that would make a record invalid, so that no listed change is missing.
+func (t *txn) checkPins(pins Pins) *Refusal {
+	for _, pin := range pins.Schedules {
+		sc, exists := t.schedules.Get(pin.Key.bytes())
+		if !exists || !pin.specOf(sc).valid() {
+			return refuseSchedule(ScheduleInvalid)
+		}
+	}
+	return nil
+}
+
+func (pin SchedulePin) specOf(sc *Schedule) *ScheduleSpec {
+	spec := *sc.Spec
+	spec.Properties = withProperties(spec.Properties, pin.Properties)
+	return &spec
 }
 
 func (t *txn) writePins(pins Pins, at int64) {
@@ -115,16 +140,19 @@ func (t *txn) pinSchedule(pin SchedulePin, at int64) {
 	if missing != nil {
 		return
 	}
-	spec := *sc.Spec
-	spec.Properties = withProperties(spec.Properties, pin.Properties)
-	if spec.valid() && !spec.Equal(sc.Spec) {
-		sc.Spec = &spec
+	if spec := pin.specOf(sc); !spec.Equal(sc.Spec) {
+		sc.Spec = spec
 		sc.Updated = at
 	}
-	sc.Catalog = pin.Catalog
-	sc.Admission.Catalog = pin.AdmittedCatalog
-	sc.Paused = sc.Paused || pin.Pause
+	if pin.Catalog != nil {
+		sc.Catalog = pin.Catalog.Fixed
+		sc.Admission.Catalog = pin.Catalog.Admitted
+	}
 	t.putSchedule(sc)
+	if pin.Pause {
+		pause := &PauseSchedule{Key: pin.Key, Paused: true, At: at}
+		_, _ = pause.apply(t) // the schedule exists
+	}
 }
 
 // withProperties returns properties with those of added, without changing either map.
@@ -138,17 +166,29 @@ func withProperties(properties, added map[string]string) map[string]string {
 	return all
 }
 
-// LastUpgrade returns the changes of the last upgrade that was finished with this data.
-func (s *State) LastUpgrade() []UpgradeChange {
-	if s.counters.Upgrade == nil {
+// LastUpgrade returns the changes of the last upgrade that was finished, and those of later restores.
+func (s *State) LastUpgrade() []UpgradeChange { return s.counters.Upgrade.changes() }
+
+func (r *UpgradeRecord) changes() []UpgradeChange {
+	if r == nil {
 		return nil
 	}
-	return s.counters.Upgrade.Changes
+	return r.Changes
 }
 
-// restoreUpgradeRecord gives a cluster that has never been upgraded the changes of its backup.
+// restoreUpgradeRecord adds the changes of the backup that the cluster does not list yet.
 func (r *restorer) restoreUpgradeRecord() {
-	if r.txn.counters.Upgrade == nil {
-		r.txn.counters.Upgrade = r.from.counters.Upgrade
+	var changes []UpgradeChange
+	isListed := map[UpgradeChange]bool{}
+	for _, record := range []*UpgradeRecord{r.txn.counters.Upgrade, r.from.counters.Upgrade} {
+		for _, change := range record.changes() {
+			if !isListed[change] {
+				isListed[change] = true
+				changes = append(changes, change)
+			}
+		}
+	}
+	if len(changes) > 0 {
+		r.txn.counters.Upgrade = &UpgradeRecord{Changes: changes}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"math"
+	"slices"
 )
 
 // A conversion raises data that is older than LiveFormat, before any request is served. Its changes must be listed
@@ -23,18 +24,26 @@ func ConversionAttempt(change UpgradeChange, at int64) *Attempt {
 // Conversion returns the changes of a conversion by their subjects, and the time of the last one. They are empty if the
 // data was not converted, and after FinishUpgrade.
 func (s *State) Conversion() (changes []UpgradeChange, at int64) {
-	for r := range prefixed(s.keyed.byKey, []byte(conversionPrefix)) {
+	return changesOf(slices.Collect(prefixed(s.keyed.byKey, []byte(conversionPrefix))))
+}
+
+// takeConversion deletes the changes of a conversion, and returns them.
+func (t *txn) takeConversion() []UpgradeChange {
+	requests := list(&t.keyed.byKey, []byte(conversionPrefix))
+	for _, r := range requests {
+		t.keyed.drop(r)
+	}
+	changes, _ := changesOf(requests)
+	return changes
+}
+
+func changesOf(requests []*KeyedRequest) (changes []UpgradeChange, last int64) {
+	for _, r := range requests {
 		var change UpgradeChange
 		if unmarshal(r.Attempt.Reply, &change) == nil {
 			changes = append(changes, change)
-			at = max(at, r.Attempt.At)
+			last = max(last, r.Attempt.At)
 		}
 	}
-	return changes, at
-}
-
-func (t *txn) forgetConversion() {
-	for _, r := range list(&t.keyed.byKey, []byte(conversionPrefix)) {
-		t.keyed.drop(r)
-	}
+	return changes, last
 }

@@ -3,7 +3,8 @@ package rpc
 import "github.com/firesteel/firesteel/rpc/clusterpb"
 
 // Protocol is the version of the messages between this release's workers and masters. Raise it if
-// one side must know that the other understands a new message or field, instead of adding a flag.
+// the leader must know that a worker understands a new message or field, instead of adding a flag.
+// Masters are upgraded first, so a worker need not know the leader's.
 //
 //	1  0.10.0
 //	2  0.11.0

@@ -44,6 +44,7 @@ var planSections = []struct {
 }{
 	{clusterpb.UpgradeItem_REFUSAL, "Required before you finish"},
 	{clusterpb.UpgradeItem_DIRECTORY, "Owners of saved files"},
+	{clusterpb.UpgradeItem_UNCHECKED, "Not checked"},
 	{clusterpb.UpgradeItem_DEFAULT, "Changed defaults"},
 	{clusterpb.UpgradeItem_PENDING, "Values that will be written"},
 	{clusterpb.UpgradeItem_WRITTEN, "Values that have been written"},

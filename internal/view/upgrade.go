@@ -17,7 +17,7 @@ type UpgradePlan struct {
 
 // UpgradeItem is one line of an UpgradePlan.
 type UpgradeItem struct {
-	// Kind is refusal, pending, written, default or directory.
+	// Kind is refusal, pending, written, default, directory or unchecked.
 	Kind    string `json:"kind"`
 	Subject string `json:"subject"`
 	Text    string `json:"text"`

@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -31,6 +32,8 @@ type Upgrader interface {
 
 // maxUpgradePlans is how often FinishUpgrade plans its command while users keep changing what it depends on.
 const maxUpgradePlans = 20
+
+var errPlanOutdated = errors.New("the records have changed since the upgrade was planned")
 
 // PlanUpgrade implements clusterpb.QuorumServer. Only the leader knows the protocols of the workers, but a follower can
 // do the rest, so the plan is available as soon as one master has the new version.
@@ -98,7 +101,7 @@ func (q Server) FinishUpgrade(ctx context.Context, r *clusterpb.FinishUpgradeReq
 func (m *Member) FinishUpgrade(ctx context.Context) (*clusterpb.FinishUpgradeReply, error) {
 	for range maxUpgradePlans {
 		before, err := m.finishUpgradeOnce(ctx)
-		if fsm.RefusalCode(err) == fsm.CodeInvalid { // fsm.RefusalUpgradeOutdated
+		if errors.Is(err, errPlanOutdated) {
 			continue
 		}
 		if err != nil {
@@ -108,11 +111,11 @@ func (m *Member) FinishUpgrade(ctx context.Context) (*clusterpb.FinishUpgradeRep
 		return &clusterpb.FinishUpgradeReply{Format: int32(s.Format()), Before: int32(before),
 			Notes: view.UpgradeNotes(s.LastUpgrade())}, nil
 	}
-	return nil, status.Error(codes.Aborted, "upgrade not finished: schedules, catalogs or settings keep changing; "+
-		"nothing was changed, so repeat the command")
+	return nil, status.Error(codes.Aborted, "upgrade not finished: schedules, users, catalogs or settings keep "+
+		"changing; nothing was changed, so repeat the command")
 }
 
-// finishUpgradeOnce returns the format that it has found. The error is a *fsm.Refusal or a gRPC status.
+// finishUpgradeOnce returns the format that it has found. The error is errPlanOutdated or a gRPC status.
 func (m *Member) finishUpgradeOnce(ctx context.Context) (before int, err error) {
 	if err := m.ReadBarrier(ctx); err != nil {
 		return 0, m.Status(err)
@@ -126,8 +129,12 @@ func (m *Member) finishUpgradeOnce(ctx context.Context) (before int, err error) 
 	}
 	var done fsm.UpgradeFinished
 	err = m.ProposeLocal(replay.Without(ctx), m.cfg.Upgrader.Finish(m.fsm.State(), fsm.NewestFormat()), &done)
-	if fsm.RefusalCode(err) == fsm.CodeInvalid {
-		return 0, err
+	if refusal, isRefused := errors.AsType[*fsm.Refusal](err); isRefused {
+		if refusal.Message == fsm.RefusalUpgradeOutdated {
+			return 0, errPlanOutdated
+		}
+		return 0, status.Errorf(codes.FailedPrecondition, "upgrade not finished: a value of the dry run was rejected "+
+			"with %q, and nothing was changed; remove or shorten that schedule or catalog", refusal.Message)
 	}
 	if err != nil {
 		return 0, m.Status(err)

@@ -83,7 +83,7 @@ func (u *Upgrader) Effects(ctx context.Context, s *fsm.State) []*clusterpb.Upgra
 	var pending []fsm.UpgradeChange
 	if s.Format() < fsm.NewestFormat() {
 		written, _ = s.Conversion()
-		pending = u.Finish(s, fsm.NewestFormat()).Changes[len(written):]
+		pending = u.Finish(s, fsm.NewestFormat()).Changes
 	}
 	var submitters []string
 	for user := range s.Users() {

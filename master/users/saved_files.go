@@ -20,8 +20,7 @@ func (s *Server) fileWarnings(ctx context.Context, u *clusterpb.UserView) (warni
 	defer cancel()
 	hasWorkedBefore := len(u.GetTokens()) > 1
 	for _, item := range s.deps.ForeignDirs(ctx, []string{u.GetName()}) {
-		wasFound := item.GetSubject() == "user "+u.GetName() // the other items are hosts that were not checked
-		if wasFound || hasWorkedBefore {
+		if item.GetKind() == clusterpb.UpgradeItem_DIRECTORY || hasWorkedBefore {
 			warnings = append(warnings, view.UpgradeNote(item.GetText(), item.GetRemedy()))
 		}
 	}

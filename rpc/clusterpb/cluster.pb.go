@@ -222,6 +222,8 @@ const (
 	UpgradeItem_DEFAULT UpgradeItem_Kind = 4
 	// A user cannot use their directory.
 	UpgradeItem_DIRECTORY UpgradeItem_Kind = 5
+	// The directories of a host could not be checked.
+	UpgradeItem_UNCHECKED UpgradeItem_Kind = 6
 )
 
 // Enum value maps for UpgradeItem_Kind.
@@ -233,6 +235,7 @@ var (
 		3: "WRITTEN",
 		4: "DEFAULT",
 		5: "DIRECTORY",
+		6: "UNCHECKED",
 	}
 	UpgradeItem_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED": 0,
@@ -241,6 +244,7 @@ var (
 		"WRITTEN":          3,
 		"DEFAULT":          4,
 		"DIRECTORY":        5,
+		"UNCHECKED":        6,
 	}
 )
 
@@ -7875,19 +7879,20 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\vUpgradePlan\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\x05R\x06format\x12#\n" +
 	"\rnewest_format\x18\x02 \x01(\x05R\fnewestFormat\x127\n" +
-	"\x05items\x18\x03 \x03(\v2!.firesteel.cluster.v1.UpgradeItemR\x05items\"\xf0\x01\n" +
+	"\x05items\x18\x03 \x03(\v2!.firesteel.cluster.v1.UpgradeItemR\x05items\"\xff\x01\n" +
 	"\vUpgradeItem\x12:\n" +
 	"\x04kind\x18\x01 \x01(\x0e2&.firesteel.cluster.v1.UpgradeItem.KindR\x04kind\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x16\n" +
-	"\x06remedy\x18\x04 \x01(\tR\x06remedy\"_\n" +
+	"\x06remedy\x18\x04 \x01(\tR\x06remedy\"n\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aREFUSAL\x10\x01\x12\v\n" +
 	"\aPENDING\x10\x02\x12\v\n" +
 	"\aWRITTEN\x10\x03\x12\v\n" +
 	"\aDEFAULT\x10\x04\x12\r\n" +
-	"\tDIRECTORY\x10\x05\"(\n" +
+	"\tDIRECTORY\x10\x05\x12\r\n" +
+	"\tUNCHECKED\x10\x06\"(\n" +
 	"\x12ListMastersRequest\x12\x12\n" +
 	"\x04here\x18\x01 \x01(\bR\x04here\"\xdc\x04\n" +
 	"\x10ListMastersReply\x12\x1d\n" +

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"sync"
 	"testing"
 
@@ -18,6 +17,12 @@ import (
 
 // formatOfFormerDefaults is that of release 0.9.0, whose schedules need pins.
 const formatOfFormerDefaults = fsm.SameDefaultsFormat - 1
+
+// finishOnceAllAreUp repeats finish-upgrade only after the refusal for a master that is down.
+const finishOnceAllAreUp = `until out=$(clusterctl masters finish-upgrade 2>&1); do
+		echo "$out" | grep -q "does not respond" || break
+	done
+	echo "$out"`
 
 // The leader is killed during the conversion, and again while several calls finish the upgrade. Every call that
 // succeeds lists all changes, and so do both kinds of restore.
@@ -57,15 +62,13 @@ func TestFinishUpgradeListsEveryChange(t *testing.T) {
 	outputs := make([]string, callers)
 	var calls sync.WaitGroup
 	for i := range callers {
-		calls.Go(func() { outputs[i], _ = f.try(current, "clusterctl masters finish-upgrade 2>&1") })
+		calls.Go(func() { outputs[i], _ = f.try(current, finishOnceAllAreUp) })
 	}
 	f.must(leader.Kill())
 	f.startMasters(0)
 	calls.Wait()
 	for _, out := range outputs {
-		if isRefused := strings.Contains(out, "nothing was changed"); !isRefused { // the killed master was down
-			expectAll("a concurrent call", out)
-		}
+		expectAll("a concurrent call", out)
 	}
 	expectAll("a later call", f.sh(current, "clusterctl masters finish-upgrade"))
 	f.must(f.leaderLast()[2].Kill())

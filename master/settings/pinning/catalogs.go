@@ -30,7 +30,7 @@ func lostDatabases(before, after jobconf.Result) map[string]string {
 
 // pinCatalogs stores the site's first database in each team catalog to which it has applied. It remains a default
 // there, because a setting of the catalog would also move the work that has another database, or none.
-func (p *plan) pinCatalogs() {
+func (p *conversion) pinCatalogs() {
 	for c := range p.before.Catalogs() {
 		selection := map[string]string{storage.CatalogProperty: c.Name}
 		added := map[string]string{}
@@ -55,7 +55,7 @@ func (p *plan) pinCatalogs() {
 
 // pinChoices withdraws the choice of a private catalog that has had no effect, because the site selects a team catalog.
 // The private catalog remains the user's default for work that does not get the site's.
-func (p *plan) pinChoices() {
+func (p *conversion) pinChoices() {
 	for u := range p.before.Users() {
 		chosePrivate := u.DefaultCatalog != nil && *u.DefaultCatalog == fsm.DefaultCatalog{Chosen: true}
 		if u.Removed != 0 || !chosePrivate {

@@ -14,20 +14,36 @@ type step struct {
 	change  fsm.UpgradeChange
 }
 
-func (p *plan) add(c fsm.Command, change fsm.UpgradeChange) {
+// conversion is the plan for a state in formerFormat.
+type conversion struct {
+	*plan
+	steps  []step
+	paused []fsm.ScheduleKey // the schedules whose tables no pin can keep
+}
+
+// add adds a command, and reports whether the state accepts it. A refusal would stop every leader before an operator
+// could correct the record, so such a command is replaced by a change that reports it.
+func (p *conversion) add(c fsm.Command, change fsm.UpgradeChange) (accepted bool) {
+	if refusal := p.after.CheckCommand(c); refusal != nil {
+		change.Text = fmt.Sprintf("This change was rejected with %q, so make it yourself: %s", refusal, change.Text)
+		change.OfDefault = true
+		p.note(change)
+		return false
+	}
 	p.steps = append(p.steps, step{command: c, change: change})
 	p.after = p.after.Assume(c)
+	return true
 }
 
 // note adds a change that needs no pin.
-func (p *plan) note(change fsm.UpgradeChange) {
+func (p *conversion) note(change fsm.UpgradeChange) {
 	p.add(&fsm.RecordReply{Attempt: *fsm.ConversionAttempt(change, p.at)}, change)
 }
 
 // planConversion returns the plan for a state in formerFormat. origin is the first change, which says where the data
 // comes from.
-func planConversion(s *fsm.State, master *config.Master, origin fsm.UpgradeChange, at int64) *plan {
-	p := newPlan(s, master, at)
+func planConversion(s *fsm.State, master *config.Master, origin fsm.UpgradeChange, at int64) *conversion {
+	p := &conversion{plan: newPlan(s, master, at)}
 	if earlier, _ := s.Conversion(); len(earlier) == 0 {
 		p.note(origin)
 	}
@@ -49,6 +65,9 @@ type Leader struct {
 
 // Convert raises a cluster from an earlier format to fsm.SameDefaultsFormat. It can be repeated after an error.
 func Convert(ctx context.Context, l Leader, master *config.Master, origin fsm.UpgradeChange, at int64) error {
+	if l.State().Format() >= fsm.SameDefaultsFormat {
+		return nil
+	}
 	if err := l.Commit(ctx, &fsm.RaiseFormat{To: formerFormat}, nil); err != nil {
 		return err
 	}

@@ -14,7 +14,9 @@ func (p *plan) pinDirectories(sc *fsm.Schedule) (changes []string) {
 	properties := sc.Spec.Properties
 	hasProject := properties[appconf.PythonProjectKey] != ""
 	isClient := properties[appconf.ConnectClientKey] != ""
-	hadLastingDir := hasProject && jobconf.HadLastingDirs(p.before, p.site.Master)
+	// After the upgrade to 0.10.0, the setting that gave projects a lasting directory may have been removed.
+	showsLastingDir := p.before.Format() > formerFormat && sc.Output != nil
+	hadLastingDir := hasProject && (showsLastingDir || jobconf.HadLastingDirs(p.before, p.site.Master))
 	hadJobBase := hasProject && p.before.CreatedWithJobBase()
 	added := map[string]string{}
 	if properties[appconf.JobDirKey] == "" && !hadLastingDir {

@@ -9,7 +9,7 @@ import (
 
 // pinLinks ends linking by name. A user whom it has bound to a provider account gets an explicit link to that account.
 // Such a link grants the user's own role, so a user whose account has a lower one is left to an administrator.
-func (p *plan) pinLinks() {
+func (p *conversion) pinLinks() {
 	if !p.before.LinksByName() {
 		return
 	}

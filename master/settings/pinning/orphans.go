@@ -1,6 +1,7 @@
 package pinning
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 
@@ -29,7 +30,8 @@ func (p *plan) pinOrphans(c *fsm.FinishUpgrade) {
 			return had && old == value
 		})
 		c.Pins.Schedules = append(c.Pins.Schedules, fsm.SchedulePin{Key: sc.Key, Properties: added,
-			Catalog: pinned.Catalog, AdmittedCatalog: pinned.Admission.Catalog, Pause: pinned.conflict != ""})
+			Catalog: &fsm.PinnedCatalog{Fixed: pinned.Catalog, Admitted: pinned.Admission.Catalog},
+			Pause:   pinned.conflict != ""})
 		if len(pinned.changes) > 0 {
 			c.Changes = append(c.Changes, pinned.describe("Schedule %s, whose owner was removed, gets %s."))
 		}
@@ -59,13 +61,17 @@ func (p *plan) pinOrphan(sc *fsm.Schedule, raised raise) *pinnedSchedule {
 	if len(pinned.changes) == 0 && pinned.conflict == "" {
 		return nil
 	}
+	if raised.isBound {
+		pinned.conflict = cmp.Or(pinned.conflict, "the masters no longer know whether it last ran before 0.10.0; if "+
+			"it ran later, unset its new properties after its transfer")
+	}
 	return pinned
 }
 
 // raise is when a state has reached fsm.SameDefaultsFormat.
 type raise struct {
 	at int64
-	// isBound is set if the audit trail does not have the raise. It is then either older than the trail, which begins
+	// isBound is set if the history does not have the raise. It is then either older than the audit trail, which begins
 	// at that time, or it was part of a restore.
 	isBound bool
 }
@@ -80,6 +86,11 @@ func raisedAt(s *fsm.State) raise {
 		if entry.Action == "masters finish-upgrade" && entry.Subject == subject {
 			return raise{at: entry.Origin.At}
 		}
+	}
+	// Events outlast the audit trail. They have no format, but the last raise of a state has led to its present one.
+	events := s.History().Events(history.EventFilter{Kinds: []history.Kind{history.FormatRaised}, Limit: 1})
+	if len(events) > 0 && events[0].At != 0 && s.RestoredFrom() == "" {
+		return raise{at: events[0].At}
 	}
 	if len(trail) == 0 {
 		return raise{isBound: true}

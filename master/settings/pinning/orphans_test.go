@@ -102,8 +102,12 @@ func TestLaterOrphanIsNotPinned(t *testing.T) {
 	t.Parallel()
 	for name, prepare := range map[string]func(*cluster){
 		"upgraded cluster": func(c *cluster) { c.audit(&fsm.RaiseFormat{To: fsm.SameDefaultsFormat}, 1) },
-		"raise beyond the audit trail": func(c *cluster) {
-			c.audit(&fsm.RaiseFormat{To: fsm.SameDefaultsFormat}, 0)
+		"raise that only the events have": func(c *cluster) {
+			c.audit(&fsm.RaiseFormat{To: fsm.SameDefaultsFormat}, 1)
+			c.displaceAuditTrail(50)
+		},
+		"raise before the audit trail": func(c *cluster) {
+			c.Do(&fsm.RaiseFormat{To: fsm.SameDefaultsFormat}, nil)
 			c.displaceAuditTrail(1)
 		},
 		"new cluster": nil,
@@ -123,5 +127,20 @@ func TestLaterOrphanIsNotPinned(t *testing.T) {
 		if awaitedPins || !maps.Equal(sc.Spec.Properties, ofConnect) {
 			t.Errorf("%s: properties = %v, awaited pins = %t; want no change", name, sc.Spec.Properties, awaitedPins)
 		}
+	}
+}
+
+// If the history does not show which defaults a schedule has last run with, nothing runs until someone has decided.
+func TestOrphanOfUnknownAgeIsPinnedAndPaused(t *testing.T) {
+	t.Parallel()
+	c := withOrphan(t)
+	c.Do(&fsm.RaiseFormat{To: fsm.SameDefaultsFormat}, nil) // without a time
+	c.displaceAuditTrail(50)
+	s := c.finish()
+	sc, _ := s.Schedule(etl)
+	changes := textsOf(s.LastUpgrade())
+	if !sc.Paused || sc.Spec.Properties[appconf.JobDirKey] != "fresh" || !strings.Contains(changes, "no longer know") {
+		t.Errorf("paused = %t with %v and the changes %q, want a pause, pins and the reason", sc.Paused,
+			sc.Spec.Properties, changes)
 	}
 }

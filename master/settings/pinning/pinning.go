@@ -12,7 +12,7 @@
 //
 // [Backup] takes both steps on a state that is about to be restored.
 //
-// A release that changes a default adds its pins to [Finish], and the users whom it concerns to recent_jobs.go.
+// A release that changes a default adds a step to [Finish]. recent_jobs.go finds the users whom it concerns.
 package pinning
 
 import (
@@ -33,10 +33,7 @@ type plan struct {
 	at         int64        // in milliseconds since the epoch
 
 	before *fsm.State
-	after  *fsm.State // with the steps so far
-
-	steps  []step
-	paused []fsm.ScheduleKey // the schedules whose tables no pin can keep
+	after  *fsm.State // with the commands of a conversion so far
 }
 
 func newPlan(s *fsm.State, master *config.Master, at int64) *plan {
@@ -46,12 +43,12 @@ func newPlan(s *fsm.State, master *config.Master, at int64) *plan {
 	return p
 }
 
-// Finish returns the command that raises a state from fsm.LiveFormat or a later format to another. Its changes begin
-// with those of the conversion, if there was one.
+// Finish returns the command that raises a state from fsm.LiveFormat or a later format to another. Each step adds its
+// pins and its changes to the command.
 func Finish(s *fsm.State, master *config.Master, to int, at int64) *fsm.FinishUpgrade {
 	c := &fsm.FinishUpgrade{To: to, Basis: s.UpgradeBasis(), At: at}
-	c.Changes, _ = s.Conversion()
-	newPlan(s, master, at).pinOrphans(c)
+	p := newPlan(s, master, at)
+	p.pinOrphans(c)
 	return c
 }
 
@@ -66,8 +63,10 @@ func Backup(s *fsm.State, master *config.Master, format int, at int64) (*fsm.Sta
 		s = convertBackup(s, master, at)
 	}
 	c := Finish(s, master, format, at)
+	converted, _ := s.Conversion()
+	changes := slices.Concat(converted, c.Changes)
 	if format <= s.Format() {
-		return s.WithPins(c.Pins, at), c.Changes
+		return s.WithPins(c.Pins, at), changes
 	}
-	return s.Assume(c), c.Changes
+	return s.Assume(c), changes
 }

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -236,6 +237,25 @@ func TestInterruptedConversionListsEveryChange(t *testing.T) {
 		if got := c.convert(); got != want || !bytes.Equal(c.State().UpgradeBasis(), whole.State().UpgradeBasis()) {
 			t.Errorf("after %d commands, changes = \n%s\nwant the same records, and\n%s", survived, got, want)
 		}
+	}
+}
+
+func TestOldDataIsNotRaisedPastThePins(t *testing.T) {
+	t.Parallel()
+	if fsm.LiveFormat > fsm.SameDefaultsFormat {
+		t.Error("the conversion would skip the pins of Finish: see docs/internals/releasing.md, and then adapt this test")
+	}
+}
+
+func TestRejectedPinDoesNotStopTheConversion(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 9, config.MasterFlags{}, nil)
+	c.store(properties{database: "sales"})
+	c.Do(&fsm.PutCatalog{Catalog: fsm.Catalog{Name: "full", Group: "staff", Updated: 1,
+		Properties: properties{warehouse: strings.Repeat("x", fsm.MaxCatalogSize-50)}}}, nil)
+	want := regexp.MustCompile(`was rejected .* Team catalog full .*\nTeam catalog lake now has`)
+	if notes := c.convert(); !want.MatchString(notes) {
+		t.Errorf("changes = %q, want %s", notes, want)
 	}
 }
 

@@ -63,7 +63,7 @@ func propertiesOf(d *fsm.Driver) map[string]string {
 }
 
 // noteServerDirectories names the users whose scripts move from an empty directory into that of their notebooks.
-func (p *plan) noteServerDirectories() {
+func (p *conversion) noteServerDirectories() {
 	moves := func(d *fsm.Driver, properties map[string]string) bool {
 		return d.Client != nil && properties[appconf.PythonProjectKey] == "" && properties[appconf.JobDirKey] == ""
 	}
@@ -81,7 +81,7 @@ func (p *plan) noteServerDirectories() {
 }
 
 // noteSiteTables adds a change if submitted drivers get other tables.
-func (p *plan) noteSiteTables() {
+func (p *conversion) noteSiteTables() {
 	before, after := p.resolve(jobconf.Work{})
 	if maps.Equal(before.Tables(), after.Tables()) {
 		return

@@ -1,6 +1,7 @@
 package pinning
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -20,14 +21,15 @@ import (
 
 // pinSchedules adds the pins of the schedules that have an owner. An ordinary command cannot change the others, so
 // pinOrphans follows when the upgrade is finished.
-func (p *plan) pinSchedules() {
+func (p *conversion) pinSchedules() {
 	for sc := range p.before.Schedules() {
 		if p.before.OwnerRemoved(sc) {
 			continue
 		}
 		pinned := p.pinSchedule(sc)
-		if len(pinned.changes) > 0 {
-			p.add(pinned.put(sc, p.at), pinned.describe("Schedule %s now has %s."))
+		needsPins := len(pinned.changes) > 0
+		if needsPins && !p.add(pinned.put(sc, p.at), pinned.describe("Schedule %s now has %s.")) {
+			pinned.conflict = cmp.Or(pinned.conflict, "its new values were rejected; update it with them")
 		}
 		if pinned.conflict != "" {
 			p.add(&fsm.PauseSchedule{Key: sc.Key, Paused: true, At: p.at}, pinned.describeConflict())
@@ -80,19 +82,18 @@ func (sc *pinnedSchedule) put(old *fsm.Schedule, at int64) *fsm.PutSchedules {
 // describe returns the change of a schedule. sentence is a format for its name and its new values.
 func (sc *pinnedSchedule) describe(sentence string) fsm.UpgradeChange {
 	text := fmt.Sprintf(sentence, sc.Key, strings.Join(sc.changes, "; and "))
-	return scheduleChange(sc.Key, text+" If you apply it from a file, replace that with its export.", "export")
+	return scheduleChange(sc.Key, text+" If you apply it from a file, replace that with its export.")
 }
 
 func (sc *pinnedSchedule) describeConflict() fsm.UpgradeChange {
 	text := fmt.Sprintf("Schedule %s is paused, because it cannot keep its settings: %s. Resume it afterwards.",
 		sc.Key, sc.conflict)
-	return scheduleChange(sc.Key, text, "resume")
+	return scheduleChange(sc.Key, text)
 }
 
-// scheduleChange returns a change whose remedy is a subcommand of clusterctl schedule.
-func scheduleChange(key fsm.ScheduleKey, text, subcommand string) fsm.UpgradeChange {
+func scheduleChange(key fsm.ScheduleKey, text string) fsm.UpgradeChange {
 	return fsm.UpgradeChange{Subject: "schedule " + key.String(), Text: text,
-		Remedy: "clusterctl schedule " + subcommand + " " + shell.Quote(key.String())}
+		Remedy: "clusterctl schedule export " + shell.Quote(key.String())}
 }
 
 func (p *plan) resolveAfter(sc *fsm.Schedule) jobconf.Result {

@@ -79,7 +79,7 @@ func (x *Examiner) askForeignDirs(ctx context.Context, w *fsm.Worker,
 func foreignDirItems(w *fsm.Worker, report *clusterpb.ForeignDirs) (items []*clusterpb.UpgradeItem) {
 	if problem := report.GetProblem(); problem != "" {
 		return []*clusterpb.UpgradeItem{{
-			Kind:    clusterpb.UpgradeItem_DIRECTORY,
+			Kind:    clusterpb.UpgradeItem_UNCHECKED,
 			Subject: "worker " + w.ID,
 			Text: fmt.Sprintf("The owners of saved files were not checked on worker %s: %s. Check them later.",
 				w.ID, problem),

@@ -73,6 +73,18 @@ func (a *Accounts) SharedAccount() string {
 // ForUser is like For for a user who may be managed; number is 0 for one who is not. A managed user gets a
 // generated account unless the settings name the user, or select an existing account of the same name.
 func (a *Accounts) ForUser(user string, number uint32) (*Account, error) {
+	account, err := a.Find(user, number)
+	if err != nil || !account.Generated() {
+		return account, err
+	}
+	if err := a.names.register(account); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrNoAccount, err)
+	}
+	return account, nil
+}
+
+// Find is ForUser, but does not register a generated account on the host.
+func (a *Accounts) Find(user string, number uint32) (*Account, error) {
 	if a == nil || number == 0 || a.unmanaged != nil {
 		return a.For(user)
 	}
@@ -88,9 +100,6 @@ func (a *Accounts) ForUser(user string, number uint32) (*Account, error) {
 		return nil, fmt.Errorf("%w: invalid user number %d", ErrNoAccount, number)
 	}
 	account := a.generate(number)
-	if err := a.names.register(account); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrNoAccount, err)
-	}
 	account.User = user
 	return account, nil
 }

@@ -59,7 +59,7 @@ func ForeignDirs(accounts *account.Accounts, root string, users []*clusterpb.Sto
 		if _, err := os.Lstat(dir); err != nil {
 			continue
 		}
-		runAs, err := accounts.ForUser(user.GetName(), user.GetNumber())
+		runAs, err := accounts.Find(user.GetName(), user.GetNumber())
 		if err != nil { // the user runs nothing on this worker
 			continue
 		}
