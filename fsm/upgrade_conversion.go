@@ -40,7 +40,7 @@ func (t *txn) takeConversion() []UpgradeChange {
 func changesOf(requests []*KeyedRequest) (changes []UpgradeChange, last int64) {
 	for _, r := range requests {
 		var change UpgradeChange
-		if unmarshal(r.Attempt.Reply, &change) == nil {
+		if decMode.Unmarshal(r.Attempt.Reply, &change) == nil {
 			changes = append(changes, change)
 			last = max(last, r.Attempt.At)
 		}
