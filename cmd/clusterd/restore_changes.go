@@ -25,7 +25,7 @@ func restoredChanges(dataDir string, s *fsm.State) string {
 		return fmt.Sprintf("The backup is from an earlier version, and its changes are not known yet: %v.\n%s", err,
 			afterwards)
 	}
-	_, changes := pinning.Backup(s, &settings, fsm.NewestFormat(), time.Now().UnixMilli())
+	_, changes := pinning.Backup(s, &settings, pinning.Target{Format: fsm.NewestFormat()}, time.Now().UnixMilli())
 	if len(changes) == 0 {
 		return ""
 	}

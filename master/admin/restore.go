@@ -168,7 +168,7 @@ func (a *Server) Restore(ctx context.Context, s *fsm.State, opts *clusterpb.Rest
 	if err != nil {
 		return done, 0, err
 	}
-	s, changes := pinning.Backup(s, &a.deps.Settings, own.Format(), now())
+	s, changes := pinning.Backup(s, &a.deps.Settings, pinning.TargetOf(own), now())
 	done.Notes = view.UpgradeNotes(changes)
 	var raw bytes.Buffer
 	if err := s.Write(&raw); err != nil {

@@ -86,7 +86,7 @@ func TestDryRunNamesEveryStep(t *testing.T) {
 		return match[1]
 	}
 	s.expectMatch(s.Bob.Account, remedy("User bob has submitted --connect jobs"), "SENT part.csv\n")
-	s.expectMatch(alice, remedy("Schedule alice/report now has"), "pathBase: server")
+	s.expectMatch(alice, remedy("Schedule alice/report now has"), "pathBase.*server")
 	remedy("Schedule ana/export, whose owner was removed, gets")
 
 	chown := s.expectMatch(s.Admin, remedy("Submitter alice is not a managed user"), `Run: (chown -R \S+ \S+/alice)`)

@@ -46,12 +46,14 @@ func (p *conversion) pinCatalogs() {
 		pinned.Properties = merged(c.Properties, added)
 		pinned.Updated = p.at
 		p.add(&fsm.PutCatalog{Catalog: pinned, Replaces: c.Updated}, fsm.UpgradeChange{
-			Subject: "catalog " + c.Name,
+			Subject: catalogSubject(c.Name),
 			Text:    fmt.Sprintf("Team catalog %s now has the site's first database: %s.", c.Name, describe(added)),
 			Remedy:  "clusterctl catalog show " + shell.Quote(c.Name),
 		})
 	}
 }
+
+func catalogSubject(name string) string { return "catalog " + name }
 
 // pinChoices withdraws the choice of a private catalog that has had no effect, because the site selects a team catalog.
 // The private catalog remains the user's default for work that does not get the site's.
@@ -66,8 +68,9 @@ func (p *conversion) pinChoices() {
 				p.add(&fsm.SetDefaultCatalog{User: u.Name}, fsm.UpgradeChange{
 					Subject: "user " + u.Name,
 					Text: fmt.Sprintf("User %s keeps the site's team catalog %s. Their choice of the private catalog "+
-						"had no effect, and takes effect if they repeat it.", u.Name, before.Catalog.Name),
-					Remedy: "clusterctl catalog use --private",
+						"had no effect, and takes effect if they repeat clusterctl catalog use --private.", u.Name,
+						before.Catalog.Name),
+					Remedy: "clusterctl users show " + shell.Quote(u.Name),
 				})
 			}
 		}

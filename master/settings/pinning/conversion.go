@@ -112,19 +112,3 @@ func nextRejection(s *fsm.State, key fsm.ScheduleKey, at int64) *fsm.AdvanceSche
 	}
 	return nil
 }
-
-// convertBackup is Convert for a state that is about to be restored. The restore itself fails the waiting runs.
-func convertBackup(s *fsm.State, master *config.Master, at int64) *fsm.State {
-	origin := fsm.UpgradeChange{
-		Subject: "backup",
-		Text:    fmt.Sprintf("The backup has state format %d, and is converted. Take a new one.", s.Format()),
-		Remedy:  "clusterctl snapshot save converted.snapshot",
-	}
-	p := planConversion(s.Assume(&fsm.RaiseFormat{To: formerFormat}), master, origin, at)
-	var rest []fsm.Command
-	for _, s := range p.steps {
-		rest = append(rest, &fsm.RecordReply{Attempt: *fsm.ConversionAttempt(s.change, at)})
-	}
-	rest = append(rest, &fsm.RaiseFormat{To: fsm.SameDefaultsFormat})
-	return p.after.Assume(rest...)
-}

@@ -50,7 +50,7 @@ func TestOrphanKeepsItsMeaningOnEveryPath(t *testing.T) {
 	t.Parallel()
 	raise := &fsm.RaiseFormat{To: fsm.SameDefaultsFormat}
 	restore := func(c *cluster, format int) *fsm.State {
-		s, changes := Backup(c.State(), &c.master, format, 100)
+		s, changes := Backup(c.State(), &c.master, Target{Format: format}, 100)
 		if !strings.Contains(textsOf(changes), "Schedule ana/etl, whose owner was removed") || s.Format() != format {
 			t.Errorf("restore in format %d has format %d and the changes %v", format, s.Format(), changes)
 		}
@@ -142,5 +142,21 @@ func TestOrphanOfUnknownAgeIsPinnedAndPaused(t *testing.T) {
 	if !sc.Paused || sc.Spec.Properties[appconf.JobDirKey] != "fresh" || !strings.Contains(changes, "no longer know") {
 		t.Errorf("paused = %t with %v and the changes %q, want a pause, pins and the reason", sc.Paused,
 			sc.Spec.Properties, changes)
+	}
+}
+
+func TestOrphanThatWasTransferredWithoutPinsIsListed(t *testing.T) {
+	t.Parallel()
+	c := withOrphan(t)
+	c.addUser("bob", fsm.RoleSubmitter)
+	c.audit(&fsm.RaiseFormat{To: fsm.SameDefaultsFormat}, 10)
+	sc, _ := c.State().Schedule(etl)
+	c.audit(&fsm.TransferSchedule{Key: etl, Version: sc.Version, Owner: "bob", At: 20,
+		Schedule: fsm.NewSchedule{Name: etl.Name, Spec: sc.Spec}}, 20)
+	s := c.finish()
+	sc, _ = s.Schedule(fsm.ScheduleKey{Owner: "bob", Name: etl.Name})
+	changes := textsOf(s.LastUpgrade())
+	if !strings.Contains(changes, "bob/etl was transferred from user ana") || !maps.Equal(sc.Spec.Properties, ofConnect) {
+		t.Errorf("changes = %q with the properties %v, want the transfer and no pin", changes, sc.Spec.Properties)
 	}
 }

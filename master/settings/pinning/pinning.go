@@ -16,8 +16,6 @@
 package pinning
 
 import (
-	"slices"
-
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/internal/job/jobconf"
@@ -49,24 +47,6 @@ func Finish(s *fsm.State, master *config.Master, to int, at int64) *fsm.FinishUp
 	c := &fsm.FinishUpgrade{To: to, Basis: s.UpgradeBasis(), At: at}
 	p := newPlan(s, master, at)
 	p.pinOrphans(c)
+	p.noteTransfers(c)
 	return c
-}
-
-// Backup returns the state of a backup with the pins that it needs in a cluster with a format, and the changes.
-func Backup(s *fsm.State, master *config.Master, format int, at int64) (*fsm.State, []fsm.UpgradeChange) {
-	if s.Format() >= fsm.NewestFormat() {
-		return s, nil
-	}
-	hadCertificates := len(slices.Collect(s.Tokens())) > 0
-	master = master.OfBackup(s.Settings().Values, hadCertificates)
-	if s.Format() < fsm.SameDefaultsFormat {
-		s = convertBackup(s, master, at)
-	}
-	c := Finish(s, master, format, at)
-	converted, _ := s.Conversion()
-	changes := slices.Concat(converted, c.Changes)
-	if format <= s.Format() {
-		return s.WithPins(c.Pins, at), changes
-	}
-	return s.Assume(c), changes
 }

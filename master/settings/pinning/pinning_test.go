@@ -359,7 +359,7 @@ func TestBackupIsPinnedByItsOwnHistory(t *testing.T) {
 		}
 		c.store(test.stored)
 		c.putSchedule("file:/job.py", nil, &fsm.FixedCatalog{})
-		restored, _ := Backup(c.State(), &c.master, fsm.NewestFormat(), 5)
+		restored, _ := Backup(c.State(), &c.master, Target{Format: fsm.NewestFormat()}, 5)
 		if got := effective(c.nextRun(restored))[warehouse]; (got == "/file") != test.wantsFiles {
 			t.Errorf("%s: warehouse = %q, want that of the file: %t", name, got, test.wantsFiles)
 		}
@@ -394,7 +394,7 @@ func TestConflictPausesASchedule(t *testing.T) {
 		if got := converted.Spec.Properties[appconf.JobDirKey]; got != "fresh" {
 			t.Errorf("%s: job directory = %q, want fresh", want, got)
 		}
-		restored, _ := Backup(before, &c.master, fsm.NewestFormat(), 5)
+		restored, _ := Backup(before, &c.master, Target{Format: fsm.NewestFormat()}, 5)
 		if sc, _ := restored.Schedule(etl); !sc.Paused {
 			t.Errorf("%s: the restored schedule is not paused", want)
 		}

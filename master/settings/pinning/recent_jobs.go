@@ -72,7 +72,7 @@ func (p *conversion) noteServerDirectories() {
 			Subject: "user " + jobs.user,
 			Text: fmt.Sprintf("User %s has submitted --connect jobs without a project: %s. Such a script no longer "+
 				"begins in an empty directory, but in that of the user's notebooks, where a clean-up deletes uploads "+
-				"and tables. Two flags keep its former directories.", jobs.user, jobs),
+				"and tables. That user can keep its former directories with two flags.", jobs.user, jobs),
 			Remedy: fmt.Sprintf("clusterctl submit --connect --job-dir %s --conf %s=%s %s", driverspec.FreshJobDir,
 				appconf.PathBaseKey, driverspec.ServerBase, shell.Quote(jobs.programs[0])),
 			OfDefault: true,

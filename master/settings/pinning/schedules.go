@@ -79,10 +79,13 @@ func (sc *pinnedSchedule) put(old *fsm.Schedule, at int64) *fsm.PutSchedules {
 	}}}
 }
 
+// updateFile is the advice for a schedule with a new definition.
+const updateFile = " If you apply it from a file, add the same values there."
+
 // describe returns the change of a schedule. sentence is a format for its name and its new values.
 func (sc *pinnedSchedule) describe(sentence string) fsm.UpgradeChange {
 	text := fmt.Sprintf(sentence, sc.Key, strings.Join(sc.changes, "; and "))
-	return scheduleChange(sc.Key, text+" If you apply it from a file, replace that with its export.")
+	return scheduleChange(sc.Key, text+updateFile)
 }
 
 func (sc *pinnedSchedule) describeConflict() fsm.UpgradeChange {
@@ -91,9 +94,11 @@ func (sc *pinnedSchedule) describeConflict() fsm.UpgradeChange {
 	return scheduleChange(sc.Key, text)
 }
 
+func scheduleSubject(key fsm.ScheduleKey) string { return "schedule " + key.String() }
+
 func scheduleChange(key fsm.ScheduleKey, text string) fsm.UpgradeChange {
-	return fsm.UpgradeChange{Subject: "schedule " + key.String(), Text: text,
-		Remedy: "clusterctl schedule export " + shell.Quote(key.String())}
+	return fsm.UpgradeChange{Subject: scheduleSubject(key), Text: text,
+		Remedy: "clusterctl schedule show " + shell.Quote(key.String())}
 }
 
 func (p *plan) resolveAfter(sc *fsm.Schedule) jobconf.Result {
