@@ -139,7 +139,8 @@ func (f *fixture) storeRecords(v version) (commands []string) {
 		{4, "clusterctl queues apply - <<END\n" + queueFile + "END", "queues list"},
 		{6, "echo hunter2 | clusterctl secrets set staff/key", "secrets list"},
 		{6, "clusterctl webhook set chat http://127.0.0.1:1/hook", "webhook list"},
-		{7, "clusterctl catalog create lake --group staff --metastore thrift://127.0.0.1:1 --warehouse $PWD/lake",
+		{7, "clusterctl catalog create lake --group staff --format parquet --metastore thrift://127.0.0.1:1 " +
+			"--warehouse $PWD/lake",
 			"catalog show lake"},
 	} {
 		if v.format >= r.format {
