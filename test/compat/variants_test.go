@@ -42,7 +42,7 @@ func TestCatalogAndServerVariantSurviveAnUpgrade(t *testing.T) {
 	// No query opens the metastore.
 	f.sh(old, `clusterctl users add ana --group staff >ana.sh
 		COLOR=blue clusterctl catalog create lake --group staff --metastore thrift://127.0.0.1:1 \
-			--warehouse "$PWD/lake" --secret COLOR --conf spark.sql.shuffle.partitions=17 \
+			--format parquet --warehouse "$PWD/lake" --secret COLOR --conf spark.sql.shuffle.partitions=17 \
 			--conf 'spark.color=${env.COLOR}'
 		`+as("ana", "sh ana.sh"))
 	const show = `print(spark.conf.get("spark.sql.shuffle.partitions"), spark.conf.get("stored.by", "nobody"))`
