@@ -245,6 +245,6 @@ func (f *fixture) clusterID() string {
 	return leader.ClusterID
 }
 
-// volatile are the JSON keys whose values are not stored, but determined when they are read. killAsked is a
-// copy of killRequested that only earlier releases print.
-var volatile = []string{"index", "waitsFor", "text", "address", "killAsked"}
+// volatile are the JSON keys whose values are not stored, but determined when they are read. Only earlier
+// releases print killAsked, a copy of killRequested, and linkByName, which a conversion turns off.
+var volatile = []string{"index", "waitsFor", "text", "address", "killAsked", "linkByName"}
