@@ -11,9 +11,10 @@ import (
 const (
 	// InTurnsPrefix and a path are the JDBC URL of a Derby database in a group's directory, see GroupCatalog.java.
 	InTurnsPrefix = "jdbc:derby-in-turns:"
-	// DefaultFormat is the spark.sql.sources.default with which new tables use Delta Lake and paths stay Parquet, see
-	// DefaultFormat.java.
-	DefaultFormat = "firesteel.DefaultFormat"
+	// FormerDefaultFormat is the spark.sql.sources.default that 0.10.0 has stored for Delta Lake. It names a class
+	// that only the workers of that version have. They still need the name, so the masters pass it on, and a driver
+	// on a later worker replaces it with "delta", see SafeWrites.java.
+	FormerDefaultFormat = "firesteel.DefaultFormat"
 	// BucketPrefix and the name of a bucket begin the S3A settings of that bucket.
 	BucketPrefix = "spark.hadoop.fs.s3a.bucket."
 	// KeyProviders makes S3A use a bucket's keys, and never the worker's own identity.
@@ -37,7 +38,7 @@ func Format(properties map[string]string) string {
 		return "iceberg"
 	}
 	format := cmp.Or(properties[appconf.SQLSourcesDefaultKey], "parquet")
-	if format == DefaultFormat {
+	if format == FormerDefaultFormat {
 		return "delta"
 	}
 	return format
@@ -58,8 +59,11 @@ func Effective(stored map[string]string) map[string]string {
 	if strings.HasPrefix(stored[appconf.SQLWarehouseDirKey], "s3a:") {
 		p[appconf.HadoopFSS3ImplKey] = "org.apache.hadoop.fs.s3a.S3AFileSystem"
 	}
-	if Format(stored) == "delta" { // VACUUM runs this many tasks for any table, and Spark's default is 10,000
+	if Format(stored) == "delta" {
+		// VACUUM runs this many tasks for any table, and Spark's default is 10,000.
 		p["spark.sql.sources.parallelPartitionDiscovery.parallelism"] = "8"
+		// Delta Lake would reject a version that was committed over a week ago, even if it was current until today.
+		p["spark.databricks.delta.vacuum.enforceTimeTravelWithinDeletedFileRetentionDuration"] = "false"
 	}
 	if prefix := IcebergPrefix(stored); strings.HasPrefix(stored[prefix+"uri"], "jdbc:postgresql:") {
 		p[prefix+"retryable_status_codes"] = "57P01,57P02,57P03,57P05" // the server has closed the connection

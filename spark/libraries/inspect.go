@@ -73,12 +73,14 @@ func Versions(files []string) map[string]string {
 // It knows only the libraries of the sets, and judges by file names.
 func Mismatches(files []string, spark, scala string) (found []string) {
 	known, seen := map[string]bool{"hadoop-client-api": true}, map[string]jarFile{}
+	release, _ := splitVersion(spark)
+	fits := map[string]bool{} // a set can have a jar that was built for another release
 	for _, s := range sets() {
 		for _, j := range s.Jars {
 			known[parseFile(j.File()).library] = true
+			fits[j.File()] = fits[j.File()] || s.release == release
 		}
 	}
-	release, _ := splitVersion(spark)
 	for _, name := range slices.Sorted(slices.Values(files)) {
 		f := parseFile(name)
 		switch {
@@ -86,7 +88,7 @@ func Mismatches(files []string, spark, scala string) (found []string) {
 			continue
 		case f.scala != "" && f.scala != scala:
 			found = append(found, fmt.Sprintf("%s is built for Scala %s, not %s", name, f.scala, scala))
-		case f.spark != "" && f.spark != release:
+		case f.spark != "" && f.spark != release && !fits[name]:
 			found = append(found, fmt.Sprintf("%s is built for Spark %s, not %s", name, f.spark, release))
 		}
 		other, ok := seen[f.library]

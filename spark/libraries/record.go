@@ -64,6 +64,12 @@ func (r Record) Write(dir string) error {
 	return os.Chmod(path, 0o644) // workers read it, whatever the administrator's umask
 }
 
+// LacksPartOf reports whether a set was added with the same library, but before it gained one of its other jars.
+func (r Record) LacksPartOf(set Set) bool {
+	isAbsent := func(jar Jar) bool { return !slices.Contains(r.Sets[set.Name], jar.File()) }
+	return !isAbsent(set.Jars[0]) && slices.ContainsFunc(set.Jars, isAbsent)
+}
+
 // Unused returns the added files that no set needs.
 func (r Record) Unused() []string {
 	unused := slices.Clone(r.Added)

@@ -63,6 +63,9 @@ func addCatalogPlugin(p *preparation) error {
 	}
 	delta := libraries.DeltaIn(libraries.CatalogDir, p.home.Version, p.home.Scala)
 	if len(spec.Catalogs) > 0 && delta != nil {
+		if spec.Server != nil {
+			delta = append(delta, libraries.DeltaPluginsIn(libraries.CatalogDir, p.home.Version, p.home.Scala)...)
+		}
 		c.SetEnv(libraries.DeltaVariable, strings.Join(delta, ":"))
 	}
 	if p.groupsDir == "" { // otherwise shareGroupFiles has set it

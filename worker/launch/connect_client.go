@@ -22,6 +22,7 @@ import (
 	"github.com/firesteel/firesteel/lib/redact"
 	"github.com/firesteel/firesteel/rpc/authority"
 	"github.com/firesteel/firesteel/spark/auth"
+	"github.com/firesteel/firesteel/spark/libraries"
 )
 
 // ClientSpec describes a driver that runs its Python script as a client of a Spark Connect server.
@@ -50,6 +51,8 @@ type clientPlan struct {
 	Name      string           `json:"name"`
 	Args      []string         `json:"args"`
 	Artifacts []clientArtifact `json:"artifacts"`
+	// Libraries are archives with Python packages, which the script gets unless it has its own.
+	Libraries []string `json:"libraries,omitempty"`
 }
 
 // clientArtifact is a local file that each session of a client gets.
@@ -67,6 +70,7 @@ func prepareClient(p *preparation) (err error) {
 		return errors.New("the Spark Connect client has no Python script")
 	}
 	plan := clientPlan{Script: p.userJar, Name: cmp.Or(p.scriptName, p.userJar), Args: args}
+	plan.Libraries = p.deltaPackage()
 	if plan.Artifacts, err = p.clientArtifacts(); err != nil {
 		return err
 	}
@@ -82,6 +86,16 @@ func prepareClient(p *preparation) (err error) {
 	}
 	return cmp.Or(err, os.WriteFile(filepath.Join(p.dir, clientPlanFile), encoded, 0o600),
 		os.WriteFile(filepath.Join(p.dir, clientLauncherFile), clientLauncher, 0o600))
+}
+
+// deltaPackage returns the jar of Delta Lake that has the Python package delta, if this worker has that for its Spark.
+func (p *preparation) deltaPackage() []string {
+	for _, dir := range []string{filepath.Join(p.sparkHome, "jars"), libraries.CatalogDir} {
+		if jars := libraries.DeltaIn(dir, p.home.Version, p.home.Scala); jars != nil {
+			return jars[:1]
+		}
+	}
+	return nil
 }
 
 // clientArtifacts returns the files of a submission, and downloads those that are not local.
@@ -129,8 +143,8 @@ func (p *preparation) clientCommandLine() (CommandLine, error) {
 	for _, name := range []string{"MASTER", "SPARK_CONNECT_AUTHENTICATE_TOKEN", auth.SecretVariable} {
 		delete(env, name)
 	}
-	libraries, _ := filepath.Glob(filepath.Join(p.sparkHome, "python", "lib", "*.zip"))
-	env["PYTHONPATH"] = strings.Join(append(libraries, filepath.SplitList(env["PYTHONPATH"])...), ":")
+	archives, _ := filepath.Glob(filepath.Join(p.sparkHome, "python", "lib", "*.zip"))
+	env["PYTHONPATH"] = strings.Join(append(archives, filepath.SplitList(env["PYTHONPATH"])...), ":")
 	env["PYTHONUNBUFFERED"] = "YES"
 	env[noProxyVariable] = withoutProxy(env, serverLoopback)
 	env["SPARK_REMOTE"] = "sc://" + p.driver.gatewayRelay + "/;authorization=Bearer%20" +

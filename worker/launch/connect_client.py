@@ -62,6 +62,7 @@ def main() -> None:
     os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, [*modules, os.environ["PYTHONPATH"]]))  # for its children
     if plan["name"] != plan["script"]:
         sys.path.append(os.path.dirname(plan["name"]))  # last, because it also has the scripts of other jobs
+    sys.path.extend(plan.get("libraries", []))
     sys.argv = [plan["name"], *(plan["args"] or [])]
     run(plan["script"], plan["name"])
 

@@ -82,8 +82,6 @@ public final class ConnectServer {
     System.clearProperty("spark.connect.authenticate.token"); // it would replace the one in the environment
     SQLConf$.MODULE$.buildConf(HOLD).internal().stringConf().transform(ConnectServer::hold).createOptional();
     SQLConf$.MODULE$.buildConf(IN_USE).internal().stringConf().createWithDefaultFunction(() -> "" + reportUse());
-    addDeltaPlugin("relation", "DeltaRelationPlugin");
-    addDeltaPlugin("command", "DeltaCommandPlugin");
     Thread watcher = new Thread(ConnectServer::watch, "firesteel-connect-watcher");
     watcher.setDaemon(true);
     watcher.start();
@@ -97,13 +95,17 @@ public final class ConnectServer {
     }
   }
 
-  /** Enables a plugin for the DeltaTable API, if the Spark home has it. It follows those that the user has set. */
-  private static void addDeltaPlugin(String kind, String name) {
+  /**
+   * Enables a plugin for the DeltaTable API, if the Spark home or the server's team catalog has provided it. It follows
+   * those that the user has set. Spark loads its plugins at the first call that needs one.
+   */
+  private static void addDeltaPlugin(SparkContext context, String kind, String name) {
     String key = "spark.connect.extensions." + kind + ".classes";
     String plugin = "org.apache.spark.sql.connect.delta." + name;
-    String own = System.getProperty(key, "").trim();
-    if (ClassLoader.getSystemResource(plugin.replace('.', '/') + ".class") != null && !own.contains(plugin)) {
-      System.setProperty(key, own.isEmpty() ? plugin : own + "," + plugin);
+    String own = context.conf().get(key, "").trim();
+    ClassLoader application = Thread.currentThread().getContextClassLoader();
+    if (application.getResource(plugin.replace('.', '/') + ".class") != null && !own.contains(plugin)) {
+      context.conf().set(key, own.isEmpty() ? plugin : own + "," + plugin);
     }
   }
 
@@ -124,6 +126,8 @@ public final class ConnectServer {
         Thread.sleep(20);
       }
       SparkContext started = SparkContext$.MODULE$.getActive().get();
+      addDeltaPlugin(started, "relation", "DeltaRelationPlugin");
+      addDeltaPlugin(started, "command", "DeltaCommandPlugin");
       started.addSparkListener(new Executions());
       started.addSparkListener(new FailedStreams(besidePortFile(".firesteel-failed-streams")));
       SessionPools.install(started);

@@ -29,8 +29,8 @@ import scala.runtime.BoxedUnit;
  * Removes a table or a function from the caches of a session if its definition in the catalog has changed.
  *
  * <p>Spark asks the catalog about both for each statement, but then uses what it has cached. No extension runs between
- * those two steps, so this class takes the place of the session's external catalog. There it also passes the new
- * locations of tables to TableLocations.
+ * those two steps, so this class takes the place of the session's external catalog. There it also passes the
+ * locations of tables to CurrentDirectories and TableLocations.
  */
 final class CurrentDefinitions extends ExternalCatalogWithListener {
   private final SparkSession session;
@@ -77,6 +77,9 @@ final class CurrentDefinitions extends ExternalCatalogWithListener {
   @Override
   public CatalogTable getTable(String database, String name) {
     CatalogTable table = super.getTable(database, name);
+    if (table.storage().locationUri().isDefined()) {
+      CurrentDirectories.refreshTable(table.location());
+    }
     SessionCatalog catalog = session.sessionState().catalog();
     QualifiedTableName key = keyOf(table.database(), table.identifier().table());
     LogicalPlan cached = catalog.getCachedTable(key);
@@ -97,8 +100,7 @@ final class CurrentDefinitions extends ExternalCatalogWithListener {
    * keeps that table even if its location is rejected.
    */
   @Override
-  public void createTable(CatalogTable definition, boolean ignoreIfExists) {
-    CatalogTable table = NewTables.withStockFormat(definition); // CREATE TABLE LIKE a view gets the default format
+  public void createTable(CatalogTable table, boolean ignoreIfExists) {
     String name = table.database() + "." + table.identifier().table();
     boolean isView = table.tableType().equals(CatalogTableType.VIEW());
     boolean isIgnored = ignoreIfExists && tableExists(table.database(), table.identifier().table());

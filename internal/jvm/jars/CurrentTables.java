@@ -11,14 +11,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.hadoop.fs.Path;
-import org.apache.spark.SparkEnv;
 import org.apache.spark.sql.AnalysisException;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.SparkSessionExtensions;
 import org.apache.spark.sql.catalyst.catalog.CatalogTable;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.rules.Rule;
-import org.apache.spark.sql.catalyst.streaming.WriteToStream;
 import org.apache.spark.sql.catalyst.util.CharVarcharUtils;
 import org.apache.spark.sql.execution.datasources.CatalogFileIndex;
 import org.apache.spark.sql.execution.datasources.FileIndex;
@@ -38,9 +36,7 @@ import scala.runtime.BoxedUnit;
  * the cache stays: CurrentDefinitions removes outdated entries, and this class lists the files again when a statement
  * is optimized. Spark has substituted the user's cached plans by then, so those keep their rows.
  *
- * <p>Delta Lake looks up its current snapshot itself, and so does Iceberg with the settings of a team catalog. This
- * extension also installs what else such a catalog needs: NewTables, DefaultTables, TableLookups, FormatChanges,
- * OverwriteMarks, ConvertedVersions, StreamsToTables and DeltaDirectories.
+ * <p>Delta Lake looks up its current snapshot itself, and so does Iceberg with the settings of a team catalog.
  */
 public final class CurrentTables extends AbstractFunction1<SparkSessionExtensions, BoxedUnit> {
   /** The index of a table that a streaming query writes. Its package depends on the version of Spark. */
@@ -48,27 +44,11 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
 
   @Override
   public BoxedUnit apply(SparkSessionExtensions extensions) {
-    if (DefaultFormat.isDefault(SparkEnv.get().conf().get("spark.sql.sources.default", ""))) {
-      StreamsToTables.install();
-    }
     extensions.injectResolutionRule(session -> {
       CheckedListings.install(session.sessionState().conf());
-      TableLookups.install(session);
       return CurrentDefinitions.install(session);
     });
-    extensions.injectResolutionRule(NewTables::new);
-    extensions.injectResolutionRule(DefaultTables::new);
-    extensions.injectResolutionRule(ConvertedVersions::new);
-    extensions.injectPostHocResolutionRule(FormatChanges::new);
-    extensions.injectPlanNormalizationRule(session -> new OverwriteMarks());
     extensions.injectPreCBORule(RefreshFiles::new);
-    extensions.injectCheckRule(session -> plan -> {
-      if (plan instanceof WriteToStream) { // Spark does not optimize it
-        new DeltaDirectories(session).check(plan);
-      }
-      DefaultTables.checkInserts(plan, session.sessionState().conf());
-      return BoxedUnit.UNIT;
-    });
     return BoxedUnit.UNIT;
   }
 
@@ -101,7 +81,7 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
   }
 
   /** Returns the name and the type of each column. */
-  private static List<String> describe(StructType schema) {
+  static List<String> describe(StructType schema) {
     return Arrays.stream(CharVarcharUtils.replaceCharVarcharWithStringInSchema(schema).fields())
         .map(column -> column.name() + " " + column.dataType().catalogString()).collect(Collectors.toList());
   }
@@ -135,7 +115,6 @@ public final class CurrentTables extends AbstractFunction1<SparkSessionExtension
         return plan;
       }
       Set<FileIndex> seen = Collections.newSetFromMap(new IdentityHashMap<>());
-      new DeltaDirectories(session).check(plan);
       plan.foreach(node -> {
         HadoopFsRelation files = filesOf(node);
         if (files != null && seen.add(files.location())) {

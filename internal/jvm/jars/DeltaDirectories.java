@@ -12,6 +12,7 @@ import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.analysis.ResolvedIdentifier;
 import org.apache.spark.sql.catalyst.plans.logical.CreateTableAsSelect;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
+import org.apache.spark.sql.catalyst.plans.logical.ReplaceTableAsSelect;
 import org.apache.spark.sql.catalyst.plans.logical.TableSpec;
 import org.apache.spark.sql.catalyst.streaming.WriteToStream;
 import org.apache.spark.sql.connector.catalog.Identifier;
@@ -25,9 +26,8 @@ import org.apache.spark.sql.execution.datasources.parquet.ParquetFileFormat;
 import scala.runtime.BoxedUnit;
 
 /**
- * Rejects a statement that would use a Delta table's directory as Parquet, or the reverse. A script that names no format
- * does that if it uses the directory of a team's table, or if its catalog makes Delta Lake the default for paths too.
- * An instance serves one statement.
+ * Rejects a statement that would use a Delta table's directory as Parquet, or the reverse. A script that was written
+ * for Parquet as the default format does that with the paths that it has. An instance serves one statement.
  */
 final class DeltaDirectories {
   /** Bounds the requests for one read, whose wildcard can match thousands of directories. */
@@ -42,7 +42,7 @@ final class DeltaDirectories {
   }
 
   /** Returns the directory of a save, if that writes a Delta table. */
-  static Optional<Path> deltaPathOf(SaveIntoDataSourceCommand save) {
+  private static Optional<Path> deltaPathOf(SaveIntoDataSourceCommand save) {
     String path = ScalaValues.toOptions(save.options()).get("path");
     boolean writesDelta = path != null && isOfDelta(save.dataSource(), "DeltaDataSource");
     return writesDelta ? Optional.of(new Path(path)) : Optional.empty();
@@ -50,32 +50,17 @@ final class DeltaDirectories {
 
   /** Checks the statement's plan. */
   void check(LogicalPlan plan) {
-    if (!createsDeltaTables()) {
-      return;
-    }
     plan.foreach(node -> {
       checkNode(node);
       return BoxedUnit.UNIT;
     });
   }
 
-  /** Checks the Parquet source of a CLONE or a conversion, which is not a node of the plan. */
-  void checkParquetSource(Path source) {
-    if (createsDeltaTables()) {
-      checkRead(tableDirectory(source));
-    }
-  }
-
-  private boolean createsDeltaTables() {
-    String format = session.sessionState().conf().defaultDataSourceName();
-    return format.equalsIgnoreCase("delta") || DefaultFormat.isDefault(format);
-  }
-
   private void checkNode(LogicalPlan plan) {
     if (plan instanceof SaveIntoDataSourceCommand) {
       deltaPathOf((SaveIntoDataSourceCommand) plan).ifPresent(this::checkDeltaWrite);
-    } else if (plan instanceof CreateTableAsSelect) {
-      checkNewTable((CreateTableAsSelect) plan);
+    } else if (plan instanceof CreateTableAsSelect || plan instanceof ReplaceTableAsSelect) {
+      checkNewTable(plan);
     } else if (plan instanceof WriteToStream) {
       checkSink(((WriteToStream) plan).sink());
     } else if (ScalaValues.isA(plan, "StreamingRelation")) {
@@ -96,14 +81,15 @@ final class DeltaDirectories {
   }
 
   /** Delta Lake itself rejects a directory with files, but not if that has an empty log. */
-  private void checkNewTable(CreateTableAsSelect create) {
+  private void checkNewTable(LogicalPlan create) {
     TableSpec spec = (TableSpec) create.productElement(TablePlans.SPEC);
-    Identifier name = ((ResolvedIdentifier) create.name()).identifier();
+    Identifier name = ((ResolvedIdentifier) create.productElement(TablePlans.NAME)).identifier();
     String location = TablePlans.isPath(name) ? name.name() : spec.location().getOrElse(() -> null);
     if (location == null || !TablePlans.usesDelta(spec, session.sessionState().conf())) {
       return;
     }
-    if (!create.ignoreIfExists() || !TablePlans.existingTable(create).isPresent()) {
+    boolean skipsExisting = create instanceof CreateTableAsSelect && ((CreateTableAsSelect) create).ignoreIfExists();
+    if (!skipsExisting || !TablePlans.existingTable(create).isPresent()) {
       checkDeltaWrite(new Path(session.sessionState().conf().warehousePath(), location));
     }
   }
@@ -129,7 +115,7 @@ final class DeltaDirectories {
     Path dir = tableDirectory(output);
     if (isFinishedTable(dir)) {
       throw new IllegalArgumentException("Files written to a Delta table: the table in " + dir + " would lack their "
-          + "rows. Write with format(\"delta\"), or first delete that directory. " + DefaultFormat.MANUAL);
+          + "rows. Write with format(\"delta\"), or first delete that directory. " + DeltaRefusals.MANUAL);
     }
   }
 
@@ -138,7 +124,7 @@ final class DeltaDirectories {
     if (formats.hasParquetRows(dir)) {
       throw new IllegalArgumentException("Parquet directory written as Delta: a Delta table in " + dir + " would lack "
           + "its existing rows. Write with format(\"parquet\"), or first run CONVERT TO DELTA. If only a failed "
-          + "Delta write has left the files, delete them instead. " + DefaultFormat.MANUAL);
+          + "Delta write has left the files, delete them instead. " + DeltaRefusals.MANUAL);
     }
   }
 
@@ -147,7 +133,7 @@ final class DeltaDirectories {
     if (isFinishedTable(dir)) {
       throw new IllegalArgumentException("Delta table read as Parquet: " + dir + " also has the files of deleted and "
           + "overwritten rows. Read it with spark.read.format(\"delta\").load(PATH), or write it with "
-          + "format(\"parquet\"). " + DefaultFormat.MANUAL);
+          + "format(\"parquet\"). " + DeltaRefusals.MANUAL);
     }
   }
 
@@ -157,7 +143,7 @@ final class DeltaDirectories {
     if (format == Format.UNFINISHED_DELTA) {
       throw new IllegalArgumentException("Unfinished Delta table: " + dir + " has a log without versions, so its first "
           + "write is running or has failed. Repeat that write, or delete the directory. If a conversion of complete "
-          + "Parquet files has failed instead, delete only its _delta_log. " + DefaultFormat.MANUAL);
+          + "Parquet files has failed instead, delete only its _delta_log. " + DeltaRefusals.MANUAL);
     }
     return format == Format.DELTA;
   }

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.apache.spark.util.MutableURLClassLoader;
 
 /**
@@ -19,6 +20,8 @@ final class DeltaJars {
   private static final String EXTENSION = "io.delta.sql.DeltaSparkSessionExtension";
   /** See libraries.DeltaVariable. */
   private static final String VARIABLE = "FIRESTEEL_DELTA_JARS";
+  /** The jars that only a Spark Connect server runs, and not its executors. See libraries.isConnectPlugin. */
+  private static final Pattern CONNECT_PLUGINS = Pattern.compile("delta-connect-|protobuf-java-");
 
   private DeltaJars() {}
 
@@ -38,7 +41,9 @@ final class DeltaJars {
       return jars;
     }
     for (String path : System.getenv(VARIABLE).split(File.pathSeparator)) {
-      jars.add(new File(path));
+      if (!CONNECT_PLUGINS.matcher(new File(path).getName()).lookingAt()) {
+        jars.add(new File(path));
+      }
       try {
         loader.addURL(new File(path).toURI().toURL());
       } catch (MalformedURLException e) {
@@ -64,7 +69,7 @@ final class DeltaJars {
     try {
       Class<?> extension = Class.forName(EXTENSION, false, ClassLoader.getSystemClassLoader());
       File jar = new File(extension.getProtectionDomain().getCodeSource().getLocation().toURI());
-      return Arrays.asList(jar.getParentFile().listFiles((dir, name) -> name.matches("delta-.*\\.jar")));
+      return Arrays.asList(jar.getParentFile().listFiles((dir, name) -> name.matches("delta-(?!connect-).*\\.jar")));
     } catch (ClassNotFoundException | URISyntaxException e) {
       throw new IllegalStateException("jars of Delta Lake not found", e);
     }

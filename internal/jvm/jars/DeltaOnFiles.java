@@ -8,8 +8,9 @@ import java.nio.file.Files;
 import java.nio.file.Paths;
 import java.util.Iterator;
 import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.FileStatus;
+import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
-import org.slf4j.LoggerFactory;
 
 /** Creates a commit as a hard link. Delta's own class renames it, which replaces another driver's commit. */
 public final class DeltaOnFiles extends HDFSLogStore {
@@ -18,27 +19,46 @@ public final class DeltaOnFiles extends HDFSLogStore {
   }
 
   @Override
+  public Iterator<FileStatus> listFrom(Path path, Configuration conf) throws IOException {
+    CurrentDirectories.refreshTable(path.getParent().getParent().toUri());
+    return DeltaLogFiles.listed(path, super.listFrom(path, conf));
+  }
+
+  @Override
   public void write(Path path, Iterator<String> lines, Boolean overwrite, Configuration conf) throws IOException {
     if (overwrite) {
       super.write(path, lines, true, conf);
       return;
     }
+    FileSystem fs = path.getFileSystem(conf);
+    CurrentDirectories.refresh(Paths.get(path.getParent().toUri().getPath()));
+    DroppedTables.check(fs, path);
+    RemovedRows removed = new RemovedRows(path, lines);
     Path temporary = createTempPath(path);
-    super.write(temporary, lines, false, conf);
-    java.nio.file.Path from = Paths.get(temporary.toUri().getPath());
-    java.nio.file.Path to = Paths.get(path.toUri().getPath());
+    super.write(temporary, removed, false, conf);
     try {
-      Files.createLink(to, from);
-    } catch (FileAlreadyExistsException e) {
-      if (!Files.isSameFile(to, from)) { // NFS can repeat a request that has succeeded
+      // A drop after this second check deletes the temporary file too, so that it cannot be linked.
+      DroppedTables.check(fs, path);
+      removed.leaveNotices(fs);
+      link(Paths.get(path.toUri().getPath()), Paths.get(temporary.toUri().getPath()));
+    } finally {
+      fs.delete(temporary, false);
+    }
+  }
+
+  private static void link(java.nio.file.Path commit, java.nio.file.Path temporary) throws IOException {
+    try {
+      Files.createLink(commit, temporary);
+    } catch (FileSystemException e) {
+      // NFS can repeat a request that has succeeded, or lose its response.
+      if (Files.exists(commit) && Files.isSameFile(commit, temporary)) {
+        return;
+      }
+      if (e instanceof FileAlreadyExistsException) { // Delta Lake tries the next version
         throw e;
       }
-    } catch (FileSystemException e) {
-      LoggerFactory.getLogger(DeltaOnFiles.class).warn("Concurrent writes to a Delta table can lose rows, because "
-          + "its file system has rejected a hard link: " + e);
-      Files.move(from, to);
-    } finally {
-      path.getFileSystem(conf).delete(temporary, false);
+      throw new IOException("Delta commit not linked: " + e + ". A commit needs a hard link, because a rename could "
+          + "replace the commit of another writer. See docs/reference/catalogs.md#several-writers.", e);
     }
   }
 }

@@ -13,12 +13,15 @@ import java.lang.reflect.Method;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FSDataOutputStreamBuilder;
+import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.io.IOUtils;
@@ -41,16 +44,30 @@ public final class DeltaOnS3 extends S3SingleDriverLogStore {
   }
 
   @Override
+  public Iterator<FileStatus> listFrom(Path path, Configuration conf) throws IOException {
+    return DeltaLogFiles.listed(path, super.listFrom(path, conf));
+  }
+
+  @Override
   public void write(Path path, Iterator<String> lines, Boolean overwrite, Configuration conf) throws IOException {
+    if (overwrite) {
+      super.write(path, lines, true, conf);
+      return;
+    }
     FileSystem fs = path.getFileSystem(conf);
+    RemovedRows removed = new RemovedRows(path, lines);
+    List<String> actions = new ArrayList<>();
+    removed.forEachRemaining(actions::add);
+    DroppedTables.check(fs, path); // the notices must not reach another table
+    removed.leaveNotices(fs);
     boolean s3a = hasMethod(fs, "getRequestFactory"); // a site can have another connector for s3://
-    if (overwrite || !s3a || fs.getConf().getBoolean("fs.s3a." + SINGLE_WRITER, false)) {
-      super.write(path, lines, overwrite, conf);
+    if (!s3a || fs.getConf().getBoolean("fs.s3a." + SINGLE_WRITER, false)) {
+      super.write(path, actions.iterator(), false, conf);
       return;
     }
     ByteArrayOutputStream content = new ByteArrayOutputStream();
-    while (lines.hasNext()) {
-      content.write((lines.next() + "\n").getBytes(StandardCharsets.UTF_8));
+    for (String action : actions) {
+      content.write((action + "\n").getBytes(StandardCharsets.UTF_8));
     }
     if (!checkedBuckets.contains(fs.getUri())) {
       checkStore(fs, createTempPath(path));
@@ -82,6 +99,7 @@ public final class DeltaOnS3 extends S3SingleDriverLogStore {
   /** Throws FileAlreadyExistsException if the object has other content. Delta then tries the next version. */
   private static void create(FileSystem fs, Path path, byte[] content, boolean byHadoop) throws IOException {
     for (int conflicts = 0; ; conflicts++) {
+      DroppedTables.check(fs, path); // a store cannot make the write depend on another object
       try {
         if (byHadoop) {
           FSDataOutputStreamBuilder<?, ?> file = fs.createFile(path);

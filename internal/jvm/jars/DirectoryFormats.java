@@ -30,7 +30,7 @@ final class DirectoryFormats {
   }
 
   private static final String LOG = "_delta_log";
-  /** An empty file that identifies Parquet rows. Directories store this name, so it must not change. */
+  /** An empty file with which version 0.10.0 has identified Parquet rows before their conversion. */
   private static final String LABEL = "_firesteel_parquet";
 
   private static final Pattern VERSION = Pattern.compile("\\d+\\..*");
@@ -46,7 +46,7 @@ final class DirectoryFormats {
     this.session = session;
   }
 
-  FileSystem fileSystemOf(Path dir) throws IOException {
+  private FileSystem fileSystemOf(Path dir) throws IOException {
     if (hadoop == null) {
       hadoop = session.sessionState().newHadoopConf();
     }
@@ -65,26 +65,10 @@ final class DirectoryFormats {
     return hasMatch(namesIn(dir), PARQUET_ONLY) ? Format.FILES : Format.UNFINISHED_DELTA;
   }
 
-  boolean isTable(Path dir) {
-    return formatOf(dir) == Format.DELTA;
-  }
-
   /** Reports whether a directory has rows that a new Delta table would ignore. */
   boolean hasParquetRows(Path dir) {
     // A concurrent first write creates the log before its files, so the format is checked again.
     return formatOf(dir) == Format.FILES && hasMatch(namesIn(dir), DATA) && formatOf(dir) == Format.FILES;
-  }
-
-  /** Keeps a directory of Parquet files recognizable in case its conversion fails. */
-  void label(Path dir) {
-    if (!exists(dir) || hasMatch(namesIn(dir), PARQUET_ONLY)) {
-      return;
-    }
-    try {
-      fileSystemOf(dir).createNewFile(new Path(dir, LABEL));
-    } catch (IOException e) {
-      // The conversion writes to the same directory, and reports the problem.
-    }
   }
 
   private boolean hasVersion(Path log) {

@@ -7,6 +7,8 @@ import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Paths;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.FileSystem;
@@ -34,6 +36,9 @@ import scala.runtime.BoxedUnit;
  */
 public final class SafeWrites extends AbstractFunction1<SparkSessionExtensions, BoxedUnit> {
   private static final String EXTENSIONS = "spark.sql.extensions";
+  private static final String DEFAULT_FORMAT = "spark.sql.sources.default";
+  /** See teamcatalog.FormerDefaultFormat. */
+  private static final String FORMER_DEFAULT_FORMAT = "firesteel.DefaultFormat";
   private static final String DELTA_ON_FILES = "firesteel.DeltaOnFiles";
   private static final String DELTA_ON_S3 = "firesteel.DeltaOnS3";
 
@@ -74,9 +79,21 @@ public final class SafeWrites extends AbstractFunction1<SparkSessionExtensions, 
     }
   }
 
+  private static void addFirstExtension(SparkConf conf, Class<?> extension) {
+    Stream<String> others = Stream.of(conf.get(EXTENSIONS, "").trim().split("\\s*,\\s*"));
+    Stream<String> all = Stream.concat(Stream.of(extension.getName()), others.filter(name -> !name.isEmpty()));
+    conf.set(EXTENSIONS, all.distinct().collect(Collectors.joining(",")));
+  }
+
   /** Selects the classes, unless the user has selected others. It must precede the first SparkSession. */
   public static void enable(SparkConf conf) {
     addExtension(conf, SafeWrites.class);
+    if (conf.get(EXTENSIONS).contains(CurrentTables.class.getName())) { // it has a team catalog, or is a server
+      addFirstExtension(conf, DeltaRefusals.class);
+    }
+    if (conf.get(DEFAULT_FORMAT, "").equals(FORMER_DEFAULT_FORMAT)) {
+      conf.set(DEFAULT_FORMAT, "delta");
+    }
     conf.setIfMissing("spark.sql.sources.commitProtocolClass", Protocol.class.getName());
     boolean hasOwnLogStore = conf.contains("spark.delta.logStore.class") || conf.contains("delta.logStore.class");
     if (!hasOwnLogStore && loadLogStores()) {

@@ -8,25 +8,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import scala.Product;
 import scala.Tuple2;
-import scala.collection.JavaConverters;
 
 /**
- * Reads and copies Spark's case classes and collections. It uses reflection, because their constructors depend on the
+ * Reads and creates Spark's case classes and collections. It uses reflection, because their constructors depend on the
  * version of Spark, and their collection types on the version of Scala.
  */
 final class ScalaValues {
   private ScalaValues() {}
-
-  /** Returns the fields of a case class, in the order of its constructor. */
-  static List<Object> fieldsOf(Product value) {
-    List<Object> fields = new ArrayList<>();
-    for (int i = 0; i < value.productArity(); i++) {
-      fields.add(value.productElement(i));
-    }
-    return fields;
-  }
 
   /** Creates an instance with the constructor that takes as many arguments. */
   static <T> T create(Class<T> type, List<?> fields) {
@@ -38,14 +27,6 @@ final class ScalaValues {
     } catch (ReflectiveOperationException | IllegalArgumentException e) {
       throw unsupported(e);
     }
-  }
-
-  /** Returns a copy of a case class with another value in one field. */
-  @SuppressWarnings("unchecked")
-  static <T extends Product> T with(T value, int index, Object field) {
-    List<Object> fields = fieldsOf(value);
-    fields.set(index, field);
-    return (T) create(value.getClass(), fields);
   }
 
   /** Compares class names, since this jar does not see Delta Lake's classes, and Spark has moved some of its own. */
@@ -93,23 +74,8 @@ final class ScalaValues {
     return copy;
   }
 
-  /** Returns a Scala Seq with the elements of a list. */
-  static Object toSeq(List<?> elements) {
-    return JavaConverters.asScalaBuffer(elements).toList();
-  }
-
-  /** Returns a copy of an immutable Scala map with one more entry. */
-  static Object updated(Object map, String key, String value) {
-    try {
-      return scala.collection.immutable.Map.class.getMethod("updated", Object.class, Object.class)
-          .invoke(map, key, value);
-    } catch (ReflectiveOperationException e) {
-      throw unsupported(e);
-    }
-  }
-
   /** Returns the exception that Spark's own code has thrown, or else one that blames the version of Spark. */
-  static RuntimeException unsupported(Exception e) {
+  private static RuntimeException unsupported(Exception e) {
     if (e instanceof InvocationTargetException && e.getCause() instanceof RuntimeException) {
       return (RuntimeException) e.getCause();
     }

@@ -147,7 +147,7 @@ public final class SharedPaths implements SparkPlugin, DriverPlugin {
    * directory does not exist here, since some writers leave its creation to their tasks.
    */
   private Path mark(int stage, Path directory) throws IOException {
-    SharedPathsProbe.refresh(directory);
+    CurrentDirectories.refresh(directory);
     while (!Files.isDirectory(directory)) {
       directory = directory.getParent();
     }

@@ -62,6 +62,7 @@ final class SharedPathsProbe implements ExecutorPlugin {
   @Override
   public void onTaskStart() {
     TaskContext task = TaskContext.get();
+    checkOf(task).refreshTables(task);
     if (!isEnabled(task)) {
       return;
     }
@@ -109,18 +110,6 @@ final class SharedPathsProbe implements ExecutorPlugin {
     return stages.computeIfAbsent(task.stageId(), StageCheck::new);
   }
 
-  /** Opens a directory and its parents, which makes an NFS client validate what it has cached of them. */
-  static void refresh(Path directory) {
-    if (directory.getParent() != null) {
-      refresh(directory.getParent());
-    }
-    try {
-      Files.newDirectoryStream(directory).close();
-    } catch (IOException e) {
-      return; // the caller finds out whether it is missing
-    }
-  }
-
   /** Reports whether a marker stays absent. An error, such as a missing permission, is no evidence of that. */
   private static boolean isAbsent(Path marker) throws InterruptedException {
     for (long began = System.nanoTime(); Files.notExists(marker) && !isListed(marker); Thread.sleep(POLL_MILLIS)) {
@@ -133,7 +122,7 @@ final class SharedPathsProbe implements ExecutorPlugin {
 
   /** Reads the directory, because a file system may have cached the failed lookup of the name. */
   private static boolean isListed(Path marker) {
-    refresh(marker.getParent());
+    CurrentDirectories.refresh(marker.getParent());
     try (Stream<Path> entries = Files.list(marker.getParent())) {
       return entries.anyMatch(marker::equals);
     } catch (IOException e) {
@@ -234,12 +223,21 @@ final class SharedPathsProbe implements ExecutorPlugin {
     /** Null until the driver has been asked. */
     private Locations write;
     private boolean hasCheckedOutput;
+    private volatile boolean hasRefreshedTables;
     private int searchesLeft = SEARCHES;
     /** Empty unless a check has found a fault. */
     private String error = "";
 
     StageCheck(int stage) {
       this.stage = stage;
+    }
+
+    /** Tasks that start at the same time all refresh, since none may use a table before that is done. */
+    void refreshTables(TaskContext task) {
+      if (!hasRefreshedTables) {
+        CurrentDirectories.refreshFor(task);
+        hasRefreshedTables = true;
+      }
     }
 
     /** Throws if the task has used a directory of the write that is not shared. files is null if it has failed. */

@@ -75,14 +75,13 @@ var (
 		JakartaClass: "firesteel.jakarta.TokenFilter"}
 	// Writes is the Spark plugin that keeps a driver's writes and streams from losing rows. It also has the extension
 	// that makes the statements of a driver with a team catalog or a private catalog see the changes of others, and the
-	// default format of a Delta Lake catalog.
+	// one that rejects ambiguous statements in a Delta Lake catalog.
 	Writes = Jar{File: "writes.jar", Source: "SharedPaths.java", Class: "firesteel.SharedPaths",
 		Library: "delta-storage-3.2.0.jar",
-		Helpers: "AbandonedStaging CheckedListings ClassFiles ColumnTypes Conversions ConvertedVersions " +
-			"CurrentDefinitions CurrentTables DefaultFormat DefaultTables DeltaDirectories DeltaOnFiles DeltaOnS3 " +
-			"DeltaTables DeniedPaths DirectoryFormats FormatChanges LocalMaster Mark NewTables OverwriteMarks " +
-			"Overwrites PartitionColumns SafeWrites ScalaValues SharedPathsProbe StageOutput StreamCheckpoints " +
-			"StreamRecord StreamsToTables TableCopies TableLocations TableLookups TablePlans"}
+		Helpers: "AbandonedStaging CheckedListings ClassFiles ColumnOrder CurrentDefinitions CurrentDirectories " +
+			"CurrentTables DeltaDirectories DeltaLogFiles DeltaOnFiles DeltaOnS3 DeltaRefusals DeniedPaths " +
+			"DirectoryFormats DroppedTables LocalMaster MarkedTables RemovedRows SafeWrites ScalaValues " +
+			"SharedPathsProbe StageOutput StreamCheckpoints StreamRecord TableLocations TablePlans"}
 
 	// All lists the jars for the generator and the test.
 	All = []Jar{Canary, Catalog, Connect, HadoopFetch, History, Loan, Loss, Packages, Resolver, Storage,

@@ -74,7 +74,8 @@ func (e explanation) Unwrap() error { return e.error }
 var commonNotices = []servers.Notice{
 	{Explains: "No handler found for extension",
 		Text: "The server has no plugin for this call. For Delta Lake's DeltaTable, use SQL such as UPDATE, " +
-			"MERGE INTO and VACUUM, or Spark 4.1 with the latest library set delta."},
+			"MERGE INTO and VACUUM, or Spark 4.1 or 4.3 with a Delta Lake catalog. After an upgrade, an " +
+			"administrator must run clusterd setup again, or add the library set delta again."},
 	{Explains: "No executor resource configs were specified",
 		Text: "With dynamic allocation, which is on by default, a resource profile needs ExecutorResourceRequests " +
 			"for its tasks' resources. Add them, or start the server with spark.dynamicAllocation.enabled=false."},

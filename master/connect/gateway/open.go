@@ -8,6 +8,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/storage"
+	"github.com/firesteel/firesteel/internal/teamcatalog"
 	"github.com/firesteel/firesteel/lib/delay"
 	"github.com/firesteel/firesteel/master/connect/servers"
 )
@@ -83,8 +84,17 @@ func (r request) openingSettings() map[string]string {
 		}
 	}
 	delete(settings, storage.CatalogProperty) // the server has it, unless the script has selected another
+	if hasFormerFormat(settings) {
+		delete(settings, appconf.SQLSourcesDefaultKey)
+	}
 	maps.Copy(settings, appconf.PythonSettings(r.url.settings))
 	return settings
+}
+
+// hasFormerFormat reports whether a job has the default format of 0.10.0. Only a starting driver can tell what that
+// name means on its worker, so the job's server gets the setting, and the session inherits it.
+func hasFormerFormat(submitted map[string]string) bool {
+	return submitted[appconf.SQLSourcesDefaultKey] == teamcatalog.FormerDefaultFormat
 }
 
 // configure repeats an Opening while the server, or the worker of its job, is unreachable.

@@ -140,6 +140,9 @@ func isForeignTo(run *fsm.Driver, server servers.Server) bool {
 // specOf returns the server that a request would start. A script's own settings override its submission's.
 func specOf(ctx context.Context, r request) servers.Spec {
 	properties := appconf.ServerSettings(r.submitted)
+	if hasFormerFormat(r.submitted) {
+		properties[appconf.SQLSourcesDefaultKey] = r.submitted[appconf.SQLSourcesDefaultKey]
+	}
 	if r.builder {
 		maps.Copy(properties, appconf.ServerSettings(r.settings))
 	}

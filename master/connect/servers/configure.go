@@ -11,6 +11,7 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/jvm/serverjar"
+	"github.com/firesteel/firesteel/internal/teamcatalog"
 	"github.com/firesteel/firesteel/lib/redact"
 )
 
@@ -129,8 +130,9 @@ func (m *Manager) configureJob(c *session, server Server, o Opening, settings ma
 // dropInherited removes the defaults from a session that came from the session that started the server.
 func (m *Manager) dropInherited(c *session, started *start) (err error) {
 	site := m.request(Spec{Kind: fsm.ConnectServer}).Properties
-	for key := range started.given {
-		if !appconf.ScopeOf(key).Inherited() {
+	for key, given := range started.given {
+		// Only the server has translated the default format of 0.10.0, so a session must inherit it.
+		if !appconf.ScopeOf(key).Inherited() || given == teamcatalog.FormerDefaultFormat {
 			continue
 		}
 		if value, hasDefault := site[key]; hasDefault {

@@ -12,7 +12,7 @@ func (h *Host) ProvideDelta() {
 	n.t.Helper()
 	for _, r := range n.releases {
 		scala := map[int]string{3: "2.12", 4: "2.13"}[r.Major()]
-		jars := libraries.DeltaIn(filepath.Join(n.cache, "libraries"), r.Version, scala)
+		jars := libraries.DeltaSetIn(filepath.Join(n.cache, "libraries"), r.Version, scala)
 		if jars == nil {
 			n.t.Fatalf("Delta Lake for Spark %s not found: run scripts/setup --long --storage", r.Version)
 		}

@@ -98,7 +98,7 @@ func (d Definition) hive(warehouse, format string) map[string]string {
 	if format == Delta {
 		p[appconf.SQLExtensionsKey] = "io.delta.sql.DeltaSparkSessionExtension"
 		p["spark.sql.catalog.spark_catalog"] = "org.apache.spark.sql.delta.catalog.DeltaCatalog"
-		p[appconf.SQLSourcesDefaultKey] = teamcatalog.DefaultFormat
+		p[appconf.SQLSourcesDefaultKey] = Delta
 		// By default, Delta Lake reads a table's log with 50 tasks and caches it. A Connect server would start an
 		// executor for each task, and dynamic allocation never releases one that has cached data.
 		p["spark.databricks.delta.snapshotPartitions"] = "2"

@@ -21,7 +21,7 @@ func (s software) deltaSteps() (steps []step) {
 			continue
 		}
 		isInHome := slices.Contains(s.sets[home], libraries.Delta)
-		isInstalled := libraries.DeltaIn(dir, spark.Version, spark.Scala) != nil
+		isInstalled := libraries.DeltaSetIn(dir, spark.Version, spark.Scala) != nil
 		install := func() error {
 			if err := s.installDelta(home, set, dir); err != nil {
 				s.printf("Note: Delta Lake not installed, so team catalogs cannot use it on this host: %v. Correct "+

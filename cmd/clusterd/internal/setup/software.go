@@ -138,11 +138,12 @@ func (h *host) isPublic(dir string) bool {
 // missingSets returns the library sets that a Spark home lacks, or an error if one is not available.
 func (h *host) missingSets(jars releases.Jars, sets []string) (missing []string, err error) {
 	installed, _ := libraries.Inspect(jars.Dir, jars.Version, jars.Scala)
+	record, _ := libraries.ReadRecord(jars.Dir) // without one, no set is outdated
 	for _, name := range sets {
-		if installed[name] != "" {
+		set, err := libraries.For(name, jars.Version, jars.Scala)
+		if installed[name] != "" && (err != nil || !record.LacksPartOf(set)) {
 			continue
 		}
-		set, err := libraries.For(name, jars.Version, jars.Scala)
 		if err != nil {
 			return nil, err
 		}
