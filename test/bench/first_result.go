@@ -60,6 +60,9 @@ func firstResultRows() []Row {
 			"no goal; compare two versions", nil, (*notebookBench).warmServer),
 		row("warm-server-s3", "the same with a team catalog on S3", "no goal; compare two versions",
 			[]string{"s3", "delta", "postgresql"}, func(n *notebookBench) { n.createCatalog(); n.warmServer() }),
+		row("delta-statements", "a one-row append and a repeated query in a group's catalog, on a running server",
+			fmt.Sprintf("<= %vx of stock Spark with Delta Lake", deltaStatementGoal), nil,
+			(*notebookBench).deltaStatements),
 		row("path-check", "a write of 1,000 tasks with the check of shared paths",
 			fmt.Sprintf("<= %vx of the time without it", pathCheckGoal), nil, (*notebookBench).pathCheck),
 		row("first-result-python", "the first UDF with a project's environment; requires scripts/setup --python",
@@ -221,13 +224,34 @@ func (n *notebookBench) awaitSpare() {
 	}))
 }
 
-// onStock starts Spark's own Connect server on Spark's own daemons, and runs the cells.
+// onStock runs the cells on a new stock server.
 func (n *notebookBench) onStock(into cellTimes) {
 	if !n.Original {
 		return
 	}
+	scope.Must(n.t, n.withStockServer(func(run *proc.Run, url string, starting time.Duration) error {
+		output, err := n.runOnStock(run, "first_cells", url)
+		into.add(output, starting)
+		return err
+	}))
+}
+
+// runOnStock returns the output of a test program that is a client of a stock server.
+func (n *notebookBench) runOnStock(run *proc.Run, program, url string) (string, error) {
+	script, err := n.client.Start(run, program, url)
+	if err != nil {
+		return "", err
+	}
+	if code, err := script.Wait(n.t.Context()); code != 0 || err != nil {
+		return "", errors.Join(err, errors.New(script.Tail(30)))
+	}
+	return script.Tail(100), nil
+}
+
+// withStockServer starts Spark's own Connect server on Spark's own daemons, and passes it to a function.
+func (n *notebookBench) withStockServer(use func(run *proc.Run, url string, starting time.Duration) error) error {
 	ctx := n.t.Context()
-	scope.Must(n.t, n.withOriginal(ctx, original.Config{Workers: 1}, func(o *original.Cluster) error {
+	return n.withOriginal(ctx, original.Config{Workers: 1}, func(o *original.Cluster) error {
 		ports, errPorts := proc.Ports(1)
 		env, errEnv := spark.Environment(o.Run.Dir)
 		if err := errors.Join(errPorts, errEnv); err != nil {
@@ -250,17 +274,11 @@ func (n *notebookBench) onStock(into cellTimes) {
 		if err := awaitPort(ctx, server, address); err != nil {
 			return err
 		}
-		starting := time.Since(began)
-		cells, err := n.client.Start(o.Run, "first_cells", "sc://"+address)
-		if err != nil {
+		if err := use(o.Run, "sc://"+address, time.Since(began)); err != nil {
 			return err
 		}
-		if code, err := cells.Wait(ctx); code != 0 || err != nil {
-			return errors.Join(err, errors.New(cells.Tail(30)))
-		}
-		into.add(cells.Tail(100), starting)
 		return server.Signal(syscall.SIGKILL)
-	}))
+	})
 }
 
 func awaitPort(ctx context.Context, server *proc.Process, address string) error {
