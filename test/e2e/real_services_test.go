@@ -206,10 +206,10 @@ print("RUNS", spark.read.parquet("s3://lake/runs").count())`)
 	ana.Write("read.py", notebookPrelude+defaultSession+`print("ROWS", spark.table("sales").count())`)
 	l.prints(ana, l.new, true, useConnect+"python3 read.py", "ROWS ") // a new session gets the new keys
 
-	l.must(os.CopyFS(ana.Home(), os.DirFS(l.clients("notebook")))) // the set for this Spark has no Connect plugins
+	l.must(os.CopyFS(ana.Home(), os.DirFS(l.clients("notebook"))))
 	ana.Write("api.py", notebookPrelude+defaultSession+`from delta.tables import DeltaTable
-DeltaTable.forName(spark, "sales").toDF().schema`)
-	l.prints(ana, l.new, false, useConnect+"python3 api.py", "use SQL such as UPDATE")
+print("SAME", DeltaTable.forName(spark, "sales").toDF().schema == spark.table("sales").schema)`)
+	l.prints(ana, l.new, true, useConnect+"python3 api.py", "SAME True")
 }
 
 // TestRecipeCatalogServers lets doctor use a Thrift metastore, a REST catalog without namespaces, and a database

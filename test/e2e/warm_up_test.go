@@ -28,7 +28,7 @@ spark.sql.catalog.lake.warehouse /proc/lake
 `, `Committed a new metadata file firesteel-warm-up:\S*/sample1/`},
 		{"delta", "4.3.0", `spark.sql.extensions io.delta.sql.DeltaSparkSessionExtension
 spark.sql.catalog.spark_catalog org.apache.spark.sql.delta.catalog.DeltaCatalog
-spark.sql.sources.default firesteel.DefaultFormat
+spark.sql.sources.default delta
 `, `Committed delta #0 to firesteel-warm-up:\S*/sample1/`},
 	} {
 		t.Run(c.format, func(t *testing.T) {

@@ -59,7 +59,7 @@ func blockOf(t *testing.T, page, heading, language string) string {
 // TestTeamSharesTables follows the README and the guide with two members. Its steps depend on each other.
 func TestTeamSharesTables(t *testing.T) {
 	c := &team{cluster: start(t, "")}
-	c.createCatalog()
+	c.createCatalog("")
 	c.followGuide()
 	c.failWrites()
 	c.savePaths()
@@ -77,7 +77,7 @@ func (c *team) open(user *reference.Account, name string) *reference.Notebook {
 	return n
 }
 
-func (c *team) createCatalog() {
+func (c *team) createCatalog(flags string) {
 	c.admin = c.Hosts[0].Root()
 	c.bobsLaptop = c.AddHost("laptop2").AddAccount("bob")
 	c.LogIn(c.bobsLaptop)
@@ -89,7 +89,8 @@ func (c *team) createCatalog() {
 	for _, h := range c.Hosts {
 		h.ProvideDelta()
 	}
-	c.run(c.admin, create+"clusterctl catalog list", `created`, `delta +file:`+teamStorage+"/"+catalogDir)
+	c.run(c.admin, strings.TrimSpace(create)+" "+flags+"\nclusterctl catalog list", `created`,
+		`delta +file:`+teamStorage+"/"+catalogDir)
 	c.ana = c.open(c.Ana, "ana")
 	c.bob = c.open(c.bobsLaptop, "bob")
 	c.ana.Run(`assert spark.sql("DESCRIBE HISTORY labels").where("operation LIKE '%REPLACE%'").count() == 2`)
@@ -99,7 +100,7 @@ func (c *team) followGuide() {
 	c.ana.Run(blockOf(c.T, teamPage, "Write and change tables", "python"))
 	c.bob.Run(`
 assert rows("SELECT * FROM sales") == [("2026-01-02", 900)]
-fails(lambda: spark.range(1).write.saveAsTable("sales", "delta", "overwrite"), "Statement changes the format")
+fails(lambda: spark.range(1).write.saveAsTable("sales", mode="overwrite"), "overwriteSchema")
 fails(lambda: spark.table("sales").selectExpr("*", "1 AS new").write.saveAsTable("sales", mode="append"), "mergeSchema")
 ` + blockOf(c.T, teamPage, "Change the schema", "python"))
 	c.ana.Run(`
@@ -126,24 +127,24 @@ spark.range(2).write.saveAsTable("appended", mode="append")
 assert rows("SELECT * FROM fresh") == rows("SELECT * FROM appended") == [(0,), (1,)]`)
 }
 
-// savePaths runs a script that relies on Spark's default format, and whose output pandas reads.
+// savePaths runs a script that saves Parquet files for pandas, beside the team's Delta tables.
 func (c *team) savePaths() {
 	c.ana.Run(fmt.Sprintf(`
 import pandas
 path = %q
 days = spark.range(0, 3, 1, 1).selectExpr("id", "1 AS day")
 for first in [0, 1]:
-    days.where(f"id >= {first}").write.partitionBy("day").save(path, mode="overwrite")
-assert spark.read.load(path).count() == spark.read.parquet(path + "/*/*.parquet").count() == 2
+    days.where(f"id >= {first}").write.partitionBy("day").parquet(path, mode="overwrite")
+assert spark.read.parquet(path).count() == spark.read.parquet(path + "/*/*.parquet").count() == 2
 with_pandas = udf(lambda: len(pandas.read_parquet(path)), "int")
 assert spark.range(1).select(with_pandas()).first()[0] == 2
-fails(lambda: days.write.save(path, "delta", "append"), "Parquet directory written as Delta")
+fails(lambda: days.write.save(path, mode="append"), "Parquet directory written as Delta")
 stream = spark.readStream.format("rate").load().writeStream.option("checkpointLocation", "unnamed-checkpoint")
-fails(lambda: stream.format("delta").start(path), "Parquet directory written as Delta")
+fails(lambda: stream.start(path), "Parquet directory written as Delta")
 table = spark.sql("DESCRIBE DETAIL sales").first().location
-fails(spark.read.load(table).count, "Delta table read as Parquet")
-fails(lambda: days.write.save(table, mode="append"), "Files written to a Delta table")
-copy = spark.readStream.schema("id LONG, day INT").load(path).writeStream.trigger(availableNow=True)
+fails(spark.read.parquet(table).count, "Delta table read as Parquet")
+fails(lambda: days.write.parquet(table, mode="append"), "Files written to a Delta table")
+copy = spark.readStream.schema("id LONG, day INT").parquet(path).writeStream.trigger(availableNow=True)
 copy.option("checkpointLocation", "copy-checkpoint").toTable("copied").awaitTermination()
 assert rows("SELECT * FROM copied VERSION AS OF 1") == [(1, 1), (2, 1)]`,
 		teamStorage+"/groups/analytics/unnamed"))

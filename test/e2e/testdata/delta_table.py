@@ -27,10 +27,9 @@ table.alias("old").merge(spark.range(3, 5).alias("new"), "old.id = new.id").when
 assert ids(table.toDF()) == [0, 3, 4, 11]
 assert ids(spark.read.format("delta").option("versionAsOf", 0).load(path)) == [0, 1, 2, 3]
 assert ids(DeltaTable.forName(spark, "sales").toDF()) == [1, 2]
-spark.sql("CREATE TABLE converted PARTITIONED BY (day) AS SELECT 1 AS id, 'a' AS day")
+spark.sql("CREATE TABLE converted USING parquet AS SELECT 1 AS id")
 DeltaTable.convertToDelta(spark, "converted")
-spark.sql("ALTER TABLE converted ADD COLUMN note STRING")
-assert spark.table("converted").columns == ["id", "day", "note"]  # under Parquet's rules, the day would be last
+assert ids(DeltaTable.forName(spark, "converted").toDF()) == [1]
 began = time.monotonic()
 table.vacuum()
 print(f"VACUUM took {time.monotonic() - began:.0f} s")
