@@ -133,13 +133,13 @@ def parquet_bucket_by() -> object:
     return rows()
 
 
-def parquet_insert_into_partition_day_last() -> object:
+def parquet_insert_into_partition_last() -> object:
     orders("a").drop("n").write.partitionBy("day").saveAsTable("t")
     orders("b").select("shop", "day").write.insertInto("t")
     return rows()
 
 
-def parquet_insert_values_partition_day_last() -> object:
+def parquet_insert_values_partition_last() -> object:
     run("CREATE TABLE t (day STRING, shop STRING) PARTITIONED BY (day)", "INSERT INTO t VALUES ('web', 'a')")
     return rows()
 
