@@ -47,7 +47,8 @@ func (c *team) mergeWithDeltaTable() {
 	// The second job has the stored format as its own property, like a schedule.
 	for orders, flags := range []string{"", "--conf spark.sql.sources.default=" + teamcatalog.FormerDefaultFormat} {
 		c.run(c.bobsLaptop, fmt.Sprintf("clusterctl submit --connect %s merge.py %d", flags, orders), "FORMAT delta\n")
-		c.ana.Run(fmt.Sprintf(`assert rows("SELECT * FROM sales") == [("2026-01-02", 950), ("2026-01-03", %d)]`, orders))
+		c.ana.Run(fmt.Sprintf(`
+assert rows("SELECT * FROM sales") == [("2026-01-02", 950), ("2026-01-03", %d)]`, orders))
 	}
 }
 
