@@ -209,7 +209,8 @@ func commands() []Command {
 		&StopDrainedServer{"d", 1, 2},
 		&LogOut{"ana", EndedSession{"s", 5}, 4},
 		&FinishUpgrade{1, []byte("basis"), Pins{[]SchedulePin{{ScheduleKey{"ana", "n"}, map[string]string{"k": "v"},
-			&PinnedCatalog{&FixedCatalog{Name: "a"}, "a"}, true}}},
+			&PinnedCatalog{&FixedCatalog{Name: "a"}, "a"}, true}},
+			[]CatalogPin{{"a", map[string]string{"k": "v"}}}, map[string]string{"k": "v"}},
 			[]UpgradeChange{{"schedule ana/n", "text", "remedy", true}}, 2},
 	}
 }

@@ -26,6 +26,15 @@ type UpgradeRecord struct {
 // Pins are the values that an upgrade writes into existing records, so that they keep their meaning.
 type Pins struct {
 	Schedules []SchedulePin `cbor:"1,keyasint,omitempty"`
+	Catalogs  []CatalogPin  `cbor:"2,keyasint,omitempty"`
+	// Settings are set in the stored settings.
+	Settings map[string]string `cbor:"3,keyasint,omitempty"`
+}
+
+// CatalogPin sets properties of a team catalog.
+type CatalogPin struct {
+	Name       string            `cbor:"1,keyasint"`
+	Properties map[string]string `cbor:"2,keyasint"`
 }
 
 // SchedulePin changes a schedule, even if its owner was removed.
@@ -120,6 +129,12 @@ func (t *txn) checkPins(pins Pins) *Refusal {
 			return refuseSchedule(ScheduleInvalid)
 		}
 	}
+	for _, pin := range pins.Catalogs {
+		old, exists := t.catalogs.Get([]byte(pin.Name))
+		if !exists || pin.putOf(old, 0).check(t) != nil {
+			return &Refusal{CodeInvalid, CatalogInvalid}
+		}
+	}
 	return nil
 }
 
@@ -133,6 +148,27 @@ func (t *txn) writePins(pins Pins, at int64) {
 	for _, pin := range pins.Schedules {
 		t.pinSchedule(pin, at)
 	}
+	for _, pin := range pins.Catalogs {
+		t.pinCatalog(pin, at)
+	}
+	if len(pins.Settings) > 0 {
+		change := &ChangeSettings{IfRevision: t.counters.siteSettings().Revision, Set: pins.Settings}
+		_, _ = change.apply(t) // it has the present revision
+	}
+}
+
+func (t *txn) pinCatalog(pin CatalogPin, at int64) {
+	if old, exists := t.catalogs.Get([]byte(pin.Name)); exists {
+		_, _ = pin.putOf(old, at).apply(t) // checkPins has accepted it
+	}
+}
+
+func (pin CatalogPin) putOf(old *Catalog, at int64) *PutCatalog {
+	put := &PutCatalog{Catalog: *old, Replaces: old.Updated}
+	put.Catalog.Properties = withProperties(old.Properties, pin.Properties)
+	put.Catalog.Updated = max(at, old.Updated)
+	put.Catalog.SettingsUpdated = 0
+	return put
 }
 
 func (t *txn) pinSchedule(pin SchedulePin, at int64) {

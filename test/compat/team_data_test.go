@@ -25,6 +25,12 @@ for name in ("plain", "parts"):
     print("TABLE", name, detail, *table.columns, *sorted(f"{r.name}={r.length}" for r in table.collect()))
 `
 
+// overwriteWithFewerColumns has dropped a column in 0.10.0, and would now keep it.
+const overwriteWithFewerColumns = `from pyspark.sql import SparkSession
+spark = SparkSession.builder.getOrCreate()
+spark.sql("SELECT 'x' AS name").write.saveAsTable("plain", mode="overwrite")
+`
+
 // appendLine appends its argument to a file in its working directory, and prints that file.
 const appendLine = `import sys
 with open(sys.argv[1] + ".txt", "a") as lines:
@@ -90,7 +96,14 @@ func TestTablesAndScheduleFilesSurviveAnUpgrade(t *testing.T) {
 	appendTo(s.Ana, inTeam, "ana", "delta", "ana=3")
 
 	s.upgrade(old, current)
+	s.expectMatch(s.Admin, "clusterctl masters finish-upgrade --dry-run",
+		"(?s)User ana has work in a catalog that imitated Parquet: rows.py.*Team catalog team gets")
+	s.expectMatch(s.Admin, "clusterctl catalog show team", `sources.default\W+delta`)
 	runSchedules("2026-03-02")
 	appendTo(s.Ana, "", "later", "parquet", "later=5 old=3")
 	appendTo(s.Bob, inTeam, "robert", "delta", "ana=3 robert=6")
+
+	s.Bob.Write("overwrite.py", overwriteWithFewerColumns)
+	s.expectMatch(s.Bob.Account, "! clusterctl submit --connect "+inTeam+" overwrite.py", "former rules of Parquet")
+	appendTo(s.Ana, inTeam, "z", "delta", "ana=3 robert=6 z=1")
 }

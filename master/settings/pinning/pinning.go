@@ -48,5 +48,8 @@ func Finish(s *fsm.State, master *config.Master, to int, at int64) *fsm.FinishUp
 	p := newPlan(s, master, at)
 	p.pinOrphans(c)
 	p.noteTransfers(c)
+	if s.Format() < plainDeltaFormat && to >= plainDeltaFormat {
+		p.pinFormats(c)
+	}
 	return c
 }

@@ -36,21 +36,41 @@ func (u userJobs) String() string {
 	return strings.Join(u.programs, ", ")
 }
 
-// recentJobs returns the live and the retained drivers that users have submitted themselves and that match, by user.
-func recentJobs(s *fsm.State, matches func(d *fsm.Driver, properties map[string]string) bool) (found []userJobs) {
-	programs := map[string][]string{}
-	for _, d := range slices.Concat(slices.Collect(s.Drivers()), slices.Collect(s.CompletedDrivers())) {
-		isSubmitted := d.Scheduled == nil && d.Server == nil && d.Job == nil
-		if isSubmitted && matches(d, propertiesOf(d)) {
-			user := cmp.Or(d.Admission.Principal, d.Owner, d.User, "anonymous")
-			programs[user] = append(programs[user], cmp.Or(d.Program, d.ID))
-		}
-	}
-	for _, user := range slices.Sorted(maps.Keys(programs)) {
-		slices.Sort(programs[user])
-		found = append(found, userJobs{user: user, programs: slices.Compact(programs[user])})
+// programsByUser collects userJobs.
+type programsByUser map[string][]string
+
+func (all programsByUser) add(user, program string) {
+	user = cmp.Or(user, "anonymous")
+	all[user] = append(all[user], program)
+}
+
+func (all programsByUser) sorted() (found []userJobs) {
+	for _, user := range slices.Sorted(maps.Keys(all)) {
+		slices.Sort(all[user])
+		found = append(found, userJobs{user: user, programs: slices.Compact(all[user])})
 	}
 	return found
+}
+
+// recentDrivers returns the live and the retained drivers.
+func recentDrivers(s *fsm.State) []*fsm.Driver {
+	return slices.Concat(slices.Collect(s.Drivers()), slices.Collect(s.CompletedDrivers()))
+}
+
+func userOf(d *fsm.Driver) string { return cmp.Or(d.Admission.Principal, d.Owner, d.User) }
+
+func programOf(d *fsm.Driver) string { return cmp.Or(d.Program, d.ID) }
+
+// recentJobs returns the recent drivers that users have submitted themselves and that match, by user.
+func recentJobs(s *fsm.State, matches func(d *fsm.Driver, properties map[string]string) bool) []userJobs {
+	programs := programsByUser{}
+	for _, d := range recentDrivers(s) {
+		isSubmitted := d.Scheduled == nil && d.Server == nil && d.Job == nil
+		if isSubmitted && matches(d, propertiesOf(d)) {
+			programs.add(userOf(d), programOf(d))
+		}
+	}
+	return programs.sorted()
 }
 
 // propertiesOf returns the properties with which a driver was submitted; none if its description is not retained.
