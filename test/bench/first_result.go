@@ -153,6 +153,9 @@ func (n *notebookBench) createGroupCatalog() {
 	n.stockSettings["spark.sql.extensions"] = "io.delta.sql.DeltaSparkSessionExtension"
 	n.stockSettings["spark.sql.catalog.spark_catalog"] = "org.apache.spark.sql.delta.catalog.DeltaCatalog"
 	n.stockSettings["spark.sql.sources.default"] = "delta"
+	// As in the catalog, so that the comparison shows the cost of its checks.
+	n.stockSettings["spark.databricks.delta.snapshotPartitions"] = "2"
+	n.stockSettings["spark.databricks.delta.snapshotCache.storageLevel"] = "NONE"
 }
 
 // cellTimes has samples by cell, and their sums as "total".

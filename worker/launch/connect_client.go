@@ -92,7 +92,7 @@ func prepareClient(p *preparation) (err error) {
 func (p *preparation) deltaPackage() []string {
 	for _, dir := range []string{filepath.Join(p.sparkHome, "jars"), libraries.CatalogDir} {
 		if jars := libraries.DeltaIn(dir, p.home.Version, p.home.Scala); jars != nil {
-			return jars[:1]
+			return jars[:1] // a set begins with its own library
 		}
 	}
 	return nil

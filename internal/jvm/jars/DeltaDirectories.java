@@ -10,6 +10,7 @@ import org.apache.hadoop.fs.Path;
 import org.apache.spark.sql.SaveMode;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.analysis.ResolvedIdentifier;
+import org.apache.spark.sql.catalyst.catalog.CatalogTable;
 import org.apache.spark.sql.catalyst.plans.logical.CreateTableAsSelect;
 import org.apache.spark.sql.catalyst.plans.logical.LogicalPlan;
 import org.apache.spark.sql.catalyst.plans.logical.ReplaceTableAsSelect;
@@ -61,6 +62,10 @@ final class DeltaDirectories {
       deltaPathOf((SaveIntoDataSourceCommand) plan).ifPresent(this::checkDeltaWrite);
     } else if (plan instanceof CreateTableAsSelect || plan instanceof ReplaceTableAsSelect) {
       checkNewTable(plan);
+    } else if (ScalaValues.isA(plan, "SaveAsV1TableCommand")) {
+      checkReplacedTable(plan, (CatalogTable) ScalaValues.call(plan, "tableDesc"));
+    } else if (ScalaValues.isA(plan, "CreateDataSourceTableAsSelectCommand")) {
+      checkReplacedTable(plan, (CatalogTable) ScalaValues.call(plan, "table"));
     } else if (plan instanceof WriteToStream) {
       checkSink(((WriteToStream) plan).sink());
     } else if (ScalaValues.isA(plan, "StreamingRelation")) {
@@ -91,6 +96,18 @@ final class DeltaDirectories {
     boolean skipsExisting = create instanceof CreateTableAsSelect && ((CreateTableAsSelect) create).ignoreIfExists();
     if (!skipsExisting || !TablePlans.existingTable(create).isPresent()) {
       checkDeltaWrite(new Path(session.sessionState().conf().warehousePath(), location));
+    }
+  }
+
+  /**
+   * An overwrite with saveAsTable drops a table of another format, and creates the new one beside its files. A version
+   * of Spark without SaveAsV1TableCommand has no plan before the drop, so only the files are protected there.
+   */
+  private void checkReplacedTable(LogicalPlan save, CatalogTable table) {
+    boolean usesDelta = table.provider().exists("delta"::equalsIgnoreCase);
+    boolean overwrites = ScalaValues.call(save, "mode") == SaveMode.Overwrite;
+    if (usesDelta && overwrites && table.storage().locationUri().isDefined()) {
+      checkDeltaWrite(new Path(new Path(session.sessionState().conf().warehousePath()), new Path(table.location())));
     }
   }
 

@@ -62,6 +62,7 @@ public final class DeltaOnS3 extends S3SingleDriverLogStore {
     removed.leaveNotices(fs);
     boolean s3a = hasMethod(fs, "getRequestFactory"); // a site can have another connector for s3://
     if (!s3a || fs.getConf().getBoolean("fs.s3a." + SINGLE_WRITER, false)) {
+      DroppedTables.check(fs, path); // the notices have taken time
       super.write(path, actions.iterator(), false, conf);
       return;
     }

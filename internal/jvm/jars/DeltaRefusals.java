@@ -19,8 +19,9 @@ import scala.runtime.AbstractFunction1;
 import scala.runtime.BoxedUnit;
 
 /**
- * Applies ColumnOrder and DeltaDirectories to the sessions whose default format is Delta Lake, and MarkedTables to all.
- * They only read plans, so a statement does what it does on stock Spark with that default, or it is rejected.
+ * Applies ColumnOrder, DeltaDirectories and MarkedTables to the sessions whose default format is Delta Lake. Inserts
+ * and new columns of a marked table are checked in every session. The checks only read plans, so a statement does what
+ * it does on stock Spark with that default, or it is rejected.
  *
  * <p>This extension must precede Delta Lake's, which renames the columns of an insert by position.
  */

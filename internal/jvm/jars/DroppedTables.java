@@ -48,7 +48,8 @@ public final class DroppedTables {
     Path previous = DeltaLogFiles.commitBefore(commit);
     boolean isSameTable = read == null || isUnchanged(fs, read);
     boolean hasReadPrevious = read != null && read.getPath().getName().equals(previous.getName());
-    if (!isSameTable || !hasReadPrevious && !fs.exists(previous)) {
+    boolean hasGap = !hasReadPrevious && !fs.exists(previous);
+    if (!isSameTable || hasGap) {
       throw new ConcurrentModificationException("Table dropped during the write: " + commit.getParent().getParent()
           + " no longer has the table that this statement has read, so nothing was committed. Repeat the statement.");
     }

@@ -132,7 +132,8 @@ func (m *Manager) dropInherited(c *session, started *start) (err error) {
 	site := m.request(Spec{Kind: fsm.ConnectServer}).Properties
 	for key, given := range started.given {
 		// Only the server has translated the default format of 0.10.0, so a session must inherit it.
-		if !appconf.ScopeOf(key).Inherited() || given == teamcatalog.FormerDefaultFormat {
+		isFormerFormat := key == appconf.SQLSourcesDefaultKey && given == teamcatalog.FormerDefaultFormat
+		if !appconf.ScopeOf(key).Inherited() || isFormerFormat {
 			continue
 		}
 		if value, hasDefault := site[key]; hasDefault {

@@ -70,6 +70,17 @@ def mixed_directories() -> None:
     assert rows("t") == [("web", 1, "a")]
 
 
+def external_parquet_table() -> None:
+    """Version 0.10.0 has saved such a table as Parquet, also without a format."""
+    files = str(Path("external").resolve())
+    orders("a").write.saveAsTable("t", "parquet", path=files)
+    overwrite_files = partial(orders("b").write.saveAsTable, "t", mode="overwrite", path=files)
+    expect_error(overwrite_files, "Parquet directory written as Delta")
+    assert rows(f"parquet.`{files}`") == [("web", 1, "a")]
+    overwrite_files(format="parquet")
+    assert rows("t") == [("web", 1, "b")]
+
+
 def failed_first_write() -> None:
     path = str(Path("unfinished").resolve())
     bad = spark.range(0, 2, 1, 2).selectExpr("if(id = 0, id, raise_error('bad value')) AS id")
@@ -156,6 +167,7 @@ run_cases(
     positional_inserts,
     declarations,
     mixed_directories,
+    external_parquet_table,
     failed_first_write,
     marked_table_with_other_columns,
     marked_table_in_the_dynamic_mode,
