@@ -31,8 +31,8 @@ func (a Server) TransferSchedule(ctx context.Context, r *clusterpb.TransferSched
 		return nil, status.Errorf(codes.AlreadyExists, "schedule %s exists: remove it first", to)
 	}
 	if pinning.AwaitsPins(s, a.Settings, sc) {
-		return nil, status.Errorf(codes.FailedPrecondition, "schedule not transferred: %s may be from 0.9.0 or earlier, "+
-			"and would then get other directories or tables; run clusterctl masters finish-upgrade first",
+		return nil, status.Errorf(codes.FailedPrecondition, "schedule not transferred: %s may be from 0.9.0 or "+
+			"earlier, and would then get other directories or tables; run clusterctl masters finish-upgrade first",
 			sc.Key)
 	}
 	if command.Schedule, err = a.admitFor(ctx, s, sc, to); err != nil {

@@ -156,7 +156,8 @@ func TestOrphanThatWasTransferredWithoutPinsIsListed(t *testing.T) {
 	s := c.finish()
 	sc, _ = s.Schedule(fsm.ScheduleKey{Owner: "bob", Name: etl.Name})
 	changes := textsOf(s.LastUpgrade())
-	if !strings.Contains(changes, "bob/etl was transferred from user ana") || !maps.Equal(sc.Spec.Properties, ofConnect) {
+	isListed := strings.Contains(changes, "bob/etl was transferred from user ana")
+	if !isListed || !maps.Equal(sc.Spec.Properties, ofConnect) {
 		t.Errorf("changes = %q with the properties %v, want the transfer and no pin", changes, sc.Spec.Properties)
 	}
 }

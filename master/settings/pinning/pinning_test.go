@@ -243,7 +243,7 @@ func TestInterruptedConversionListsEveryChange(t *testing.T) {
 func TestOldDataIsNotRaisedPastThePins(t *testing.T) {
 	t.Parallel()
 	if fsm.LiveFormat > fsm.SameDefaultsFormat {
-		t.Error("the conversion would skip the pins of Finish: see docs/internals/releasing.md, and then adapt this test")
+		t.Error("the conversion would skip the pins of Finish: see docs/internals/releasing.md")
 	}
 }
 
