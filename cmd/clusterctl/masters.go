@@ -146,4 +146,3 @@ func runTransfer(c *cli.Context) error {
 		return showDone(c, view.Result{ID: reply.GetLeaderId(), Done: "leads"})
 	})
 }
-

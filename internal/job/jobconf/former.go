@@ -13,7 +13,9 @@ import (
 
 // hasFormerPrecedence reports whether the site's catalog replaces a kept private catalog, and the site's first database
 // applies to a team catalog, as in clusters that were created before 0.9.0.
-func (site Site) hasFormerPrecedence(s *fsm.State) bool { return site.Former && !s.CreatedWithJobBase() }
+func (site Site) hasFormerPrecedence(s *fsm.State) bool {
+	return site.Former && !s.CreatedWithJobBase()
+}
 
 // filesForDrivers reports whether a driver gets the site's spark-defaults.conf files without asking for them.
 func (site Site) filesForDrivers(master *config.Master) bool {
