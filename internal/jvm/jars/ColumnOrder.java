@@ -42,7 +42,7 @@ final class ColumnOrder {
     if (!isSkipped) {
       throw new IllegalArgumentException("Table format required: Parquet would move the partition columns "
           + TablePlans.partitionsOf(create) + " to the end, and Delta Lake keeps the declared order. Declare them "
-          + "last, or add USING delta. " + DeltaRefusals.MANUAL);
+          + "last and in that order, or add USING delta. " + DeltaRefusals.MANUAL);
     }
   }
 

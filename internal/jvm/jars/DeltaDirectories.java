@@ -138,6 +138,11 @@ final class DeltaDirectories {
 
   /** Delta Lake would begin a table without the existing rows, and VACUUM would delete their files. */
   private void checkDeltaWrite(Path dir) {
+    boolean isPartition = !tableDirectory(dir).equals(dir);
+    if (isPartition && formats.formatOf(tableDirectory(dir)) == Format.DELTA) {
+      throw new IllegalArgumentException("Files written to a Delta table: the table in " + tableDirectory(dir)
+          + " would lack the rows in " + dir + ". Write to the table instead of its partition. " + DeltaRefusals.MANUAL);
+    }
     if (formats.hasParquetRows(dir)) {
       throw new IllegalArgumentException("Parquet directory written as Delta: a Delta table in " + dir + " would lack "
           + "its existing rows. Write with format(\"parquet\"), or first run CONVERT TO DELTA. If only a failed "

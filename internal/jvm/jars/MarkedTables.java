@@ -11,8 +11,10 @@ import org.apache.spark.sql.catalyst.plans.logical.OverwritePartitionsDynamic;
 import org.apache.spark.sql.catalyst.plans.logical.QualifiedColType;
 import org.apache.spark.sql.catalyst.plans.logical.TableSpec;
 import org.apache.spark.sql.catalyst.plans.logical.V2WriteCommand;
+import org.apache.spark.sql.catalyst.util.CharVarcharUtils;
 import org.apache.spark.sql.connector.catalog.Table;
 import org.apache.spark.sql.internal.SQLConf;
+import org.apache.spark.sql.types.CharType;
 
 /**
  * Protects the Delta tables that version 0.10.0 has marked. It gave them the rules of Parquet, so the statements that
@@ -56,9 +58,11 @@ final class MarkedTables {
     }
     // The plan of saveAsTable has a format, so it is checked together with a REPLACE that specifies one.
     boolean hasFormat = ((TableSpec) plan.productElement(TablePlans.SPEC)).provider().isDefined();
-    if (!hasFormat) {
-      checkOrder(plan, table);
-    } else if (TablePlans.hasQuery(plan)) {
+    boolean hasPartitions = !TablePlans.partitionsOf(plan).isEmpty();
+    if (!hasFormat && hasPartitions) {
+      throw rejected(table, "its replacement would have no mark, so the later overwrites and inserts of a script would "
+          + "follow Delta Lake's rules for partitions unchecked");
+    } else if (hasFormat && TablePlans.hasQuery(plan)) {
       checkOverwrite(plan, table, conf);
     }
   }
@@ -96,7 +100,13 @@ final class MarkedTables {
     List<String> columns = CurrentTables.describe(TablePlans.schemaOf(plan));
     List<String> ordered = ColumnOrder.withPartitionsLast(names, partitions).stream()
         .map(name -> columns.get(names.indexOf(name))).collect(Collectors.toList());
-    return partitions.equals(TablePlans.partitionsOf(table)) && ordered.equals(CurrentTables.describe(table.schema()));
+    boolean hasSamePartitions = partitions.equals(TablePlans.partitionsOf(table));
+    return hasSamePartitions && ordered.equals(CurrentTables.describe(table.schema())) && !padsValues(table);
+  }
+
+  /** The types of a query have no length, so an overwrite has replaced a CHAR column by one without padding. */
+  private static boolean padsValues(Table table) {
+    return CharVarcharUtils.getRawSchema(table.schema()).existsRecursively(type -> type instanceof CharType);
   }
 
   private static boolean isPartitioned(Table table) {

@@ -67,6 +67,7 @@ def mixed_directories() -> None:
     expect_error(lambda: spark.read.parquet(table).count(), "Delta table read as Parquet")
     expect_error(lambda: spark.read.parquet(table + "/day=a").count(), "Delta table read as Parquet")
     expect_error(lambda: orders("b").write.parquet(table, "overwrite"), "Files written to a Delta table")
+    expect_error(lambda: orders("b").drop("day").write.save(table + "/day=b"), "Files written to a Delta table")
     assert rows("t") == [("web", 1, "a")]
 
 
@@ -144,8 +145,12 @@ def marked_table_with_unchanged_results() -> None:
     overwrite(orders("e").drop("shop"), overwriteSchema="true")
     assert rows("t") == [(1, "e")]
     expect_error(lambda: overwrite(orders("e").select("day")), MARKED)  # the mark has stayed
+    expect_error(lambda: sql("CREATE OR REPLACE TABLE t (n INT, day STRING) PARTITIONED BY (day)"), MARKED)
+    expect_error(orders("f").writeTo("t").partitionedBy("day").createOrReplace, MARKED)
     sql("CREATE OR REPLACE TABLE t AS SELECT 1 AS id")
     assert rows("t") == [(1,)]
+    sql("CREATE TABLE codes (code CHAR(5)) TBLPROPERTIES ('firesteel.defaultFormat' = 'true')")
+    expect_error(lambda: sql("SELECT 'ab' AS code").write.saveAsTable("codes", mode="overwrite"), MARKED)
 
 
 def marked_table_without_partitions() -> None:
