@@ -62,6 +62,9 @@ func olderWorkerRefusal(w *fsm.Worker) *clusterpb.UpgradeItem {
 	item := &clusterpb.UpgradeItem{Kind: clusterpb.UpgradeItem_REFUSAL, Subject: "worker " + w.ID}
 	item.Text = fmt.Sprintf("Worker %s on %s still needs the new version, and runs %s. ", w.ID, w.Host,
 		cmp.Or(w.Version, "an unknown one"))
+	if w.Pool != "" {
+		item.Text += "Give the hosts or the image of pool " + w.Pool + " the new version too. "
+	}
 	if w.Agent.Generation > 0 {
 		item.Text += "Install clusterd there, and reload the worker."
 		item.Remedy = "clusterctl worker reload " + shell.Quote(w.ID)

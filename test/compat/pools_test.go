@@ -68,7 +68,8 @@ func TestPoolsAndGroupDirectoriesSurviveAnUpgrade(t *testing.T) {
 	f.install(current)
 	f.must(f.Masters[0].Kill())
 	f.startMasters(1)
-	f.sh(current, "clusterctl masters finish-upgrade")
+	f.expect(current, "! clusterctl masters finish-upgrade --dry-run", "Worker "+first+" .* pool burst")
+	f.sh(current, "clusterctl worker reload "+first+"; clusterctl masters finish-upgrade")
 	f.checkListings(current, pools, "workerHours")
 	f.sh(current, "clusterctl pools apply exported.yaml") // any difference would replace the worker
 	f.expect(current, run("bob", "cat staff/file"), "^kept$")
