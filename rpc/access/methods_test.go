@@ -165,7 +165,7 @@ func TestEveryFormHasARule(t *testing.T) {
 func TestOnlyReadsSkipTheReadBarrier(t *testing.T) {
 	t.Parallel()
 	reads := regexp.MustCompile(`/((List|Show|Watch|Read|Export)\w+|Get(User|Usage|Autopilot)|` +
-		`Status|Explain|WhoAmI|ExamineMachine|CheckChange|ReportUsage|SaveSnapshot)$`)
+		`Status|Explain|WhoAmI|ExamineMachine|CheckChange|PlanUpgrade|ReportUsage|SaveSnapshot)$`)
 	for m, r := range methods {
 		if got, want := OnlyReads(fullName(m)), r != masters && reads.MatchString(m); got != want {
 			t.Errorf("OnlyReads(%s) = %t, want %t", m, got, want)
