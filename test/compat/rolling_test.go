@@ -25,7 +25,8 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	t.Parallel()
 	old, current := versions(t, released.Latest())
 	program := released.UserProgram(t, released.Latest(), "testdata/squares/main.go")
-	f := newFixture(t, old, cluster.Config{Workers: 2, Secure: true, MasterArgs: frequentSnapshots})
+	f := newFixture(t, old, cluster.Config{Workers: 2, Secure: true, MasterArgs: frequentSnapshots,
+		Properties: oneAccount()})
 	f.startMasters(0)
 	f.startWorker(f.Workers[0])
 	load := f.startLoad(old, program)
