@@ -11,9 +11,17 @@ import (
 	"unicode/utf8"
 )
 
-// ErrorText returns the message of an error for users, in one line.
+// PreformattedError is an error with lines that users paste, so that its white space matters.
+type PreformattedError string
+
+func (e PreformattedError) Error() string { return string(e) }
+
+// ErrorText returns the message of an error for users, in one line unless it is a PreformattedError.
 func ErrorText(err error) string {
 	text := err.Error()
+	if _, isPreformatted := errors.AsType[PreformattedError](err); isPreformatted {
+		return Printable(text)
+	}
 	if errors.Is(err, context.Canceled) {
 		text = "interrupted"
 	}
