@@ -36,7 +36,7 @@ func runProjectPack(c *cli.Context) error {
 		return cliflags.Errorf(c, "--to is required")
 	}
 	packed, err := project.Pack(c.Context, project.Options{Path: c.Args().First(), Script: c.String("script"),
-		Python: c.String("python"), To: c.String("to"),
+		Python: c.String("python"), To: c.String("to"), ForSession: project.IsCalledBySession(),
 		Warn: func(format string, args ...any) { warn(c, format, args...) }})
 	if err != nil {
 		return err

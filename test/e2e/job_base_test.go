@@ -60,7 +60,9 @@ func TestConnectJobHasOneBaseForRelativePaths(t *testing.T) {
 
 	l.expect("! clusterctl submit --project . --connect stream.py", "Checkpoint moved", "/@jobs/stream/checkpoint")
 	l.expect("echo inbox/late.txt >.gitignore; echo fri >inbox/late.txt; ! clusterctl submit --project . --connect "+
-		"--job-dir stream stream.py", "File not sent with the project: inbox/late.txt")
+		"--job-dir stream stream.py", "undecided data files", `include = ["/inbox/late.txt"]`)
+	l.ana.Write("etl/pyproject.toml", "[tool.firesteel]\ninclude = ['/inbox/late.txt']\n")
+	l.expect("true"+stream, "STREAMED fri thu wed True\n")
 
 	// A catalog's relative warehouse would move with the base, so the base stays.
 	l.expect("! clusterctl submit --project . --connect --conf spark.sql.catalog.lake.warehouse=lake load.py",

@@ -61,6 +61,7 @@ func TestOwnPython(t *testing.T) {
 	release := ana.connectRelease()
 	s.must(os.CopyFS(source, os.DirFS("testdata/shop")))
 	ana.mustSh(release, "cp -r "+source+" shop; cd shop; echo KEY=1 >.env; echo '*.csv' >.gitignore; touch big.csv; "+
+		`printf '\n[tool.firesteel]\nexclude = ["/big.csv"]\n' >>pyproject.toml; `+
 		". ../venv/bin/activate; uv lock --python ../venv; uv pip install --no-deps -e .")
 	const inProject = ". venv/bin/activate; cd shop; "
 	wantOutput := func(u *tenant, script, want string) {

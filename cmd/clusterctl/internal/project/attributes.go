@@ -24,7 +24,6 @@ func (p *project) writeAttributes(projectName string, files *fileList) (string, 
 		return "", err
 	}
 	record.Project = projectName
-	record.LeftBehind = files.recordLeftBehind()
 	encoded, err := json.Marshal(record)
 	if err != nil {
 		return "", err

@@ -17,6 +17,9 @@ import (
 // a fresh copy of its library, and a resolution hashes all files from a local index again.
 const cacheVariable = "FIRESTEEL_PACK_CACHE"
 
+// IsCalledBySession reports whether firesteel.session() has started this process. Nothing else sets its variable.
+func IsCalledBySession() bool { return os.Getenv(cacheVariable) != "" }
+
 // isStatic reports whether a build of the library depends only on its files, and not on Git.
 func (lib library) isStatic() bool {
 	version := cmp.Or(lib.Project.Version, lib.Tool.Poetry.Version)

@@ -15,6 +15,8 @@ import (
 	"github.com/firesteel/firesteel/lib/textfile"
 )
 
+const pythonVersionFile = ".python-version"
+
 //go:embed inspect_environment.py
 var inspectScript string
 
@@ -159,6 +161,9 @@ func (p *project) findInterpreter(ctx context.Context) error {
 			return err
 		}
 		find = append(find, "--script", script)
+	case hasOnlySelection(p.root) && !exists(p.root, pythonVersionFile):
+		// uv would take that file for a project, and overlook the Python version of the parent directories.
+		find = append(find, "--project", filepath.Dir(p.root))
 	}
 	path, err := p.uv(ctx, find...)
 	p.Python = strings.TrimSpace(path)
@@ -167,12 +172,11 @@ func (p *project) findInterpreter(ctx context.Context) error {
 
 // pinnedPython returns the minor version in the nearest .python-version, or "".
 func (p *project) pinnedPython() string {
-	const name = ".python-version"
-	dir := nearest(p.root, name)
+	dir := nearest(p.root, pythonVersionFile)
 	if dir == "" {
 		return ""
 	}
-	text, _ := textfile.ReadLenient(filepath.Join(dir, name)) // uv has reported an unreadable file
+	text, _ := textfile.ReadLenient(filepath.Join(dir, pythonVersionFile)) // uv has reported an unreadable file
 	version := minorVersion.FindString(commentLine.ReplaceAllString(string(text), ""))
 	if dir != p.root && !allowsPython(p.manifest.requiresPython(), version) { // it is meant for other projects
 		return ""

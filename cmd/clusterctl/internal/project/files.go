@@ -33,6 +33,8 @@ type fileList struct {
 	warn          func(format string, args ...any)
 	// projectRules is the project's .gitignore, for a library to which the rules of no repository apply.
 	projectRules string
+	selection    selection
+	forSession   bool // see Options
 
 	files   []file
 	dirs    int // how many of the files are directories
@@ -41,14 +43,21 @@ type fileList struct {
 	listed  []string        // the directories that ignored covers
 	// withheld and hidden have the ignored and the hidden paths that a program might need.
 	withheld, hidden []string
-	// otherUnsent has the directories of builds, which few programs need, and the links that are not sent.
-	otherUnsent []string
+	// unsent has the hidden and ignored paths, and the links whose targets are not sent. include may have
+	// added files at or below them.
+	unsent []string
+	// excluded has the paths that exclude matches, and dropped those of them that would otherwise be sent.
+	excluded, dropped []string
+	// libraries are the local dependencies that have their own selection.
+	libraries []*fileList
+	// sentOtherwise has the paths of local dependencies, and of the modules that their builds generate.
+	sentOtherwise []string
 	// loops has the links inside linked directories that lead back to one of their parents.
 	loops []string
 }
 
 func (p *project) newFileList(root string) *fileList {
-	return &fileList{root: root, scratch: p.scratch, warn: p.Warn}
+	return &fileList{root: root, scratch: p.scratch, warn: p.Warn, forSession: p.ForSession}
 }
 
 // nameOf returns the name in the archive of a path on this host, or "" if it is not sent.
@@ -60,7 +69,8 @@ func (l *fileList) nameOf(path string) string {
 }
 
 func (l *fileList) add(f file) error {
-	const remedy = "list it in .gitignore, and read data from shared storage"
+	const remedy = "list it in " + excludeKey + " under " + selectionTable + " in " + pyprojectFile +
+		", and read data from shared storage"
 	l.files = append(l.files, f)
 	if f.info.IsDir() {
 		l.dirs++
@@ -79,22 +89,26 @@ func (l *fileList) add(f file) error {
 	return nil
 }
 
-// addTree adds the files and directories below the root that are neither hidden nor ignored.
-func (l *fileList) addTree(ctx context.Context) error {
+// addTree adds the files and directories below the root that are neither hidden, ignored nor
+// excluded, and those that include selects.
+func (l *fileList) addTree(ctx context.Context) (err error) {
+	if l.selection, err = readSelection(l.root); err != nil {
+		return err
+	}
 	l.ignored = map[string]bool{}
 	var links []file
-	err := filepath.WalkDir(l.root, func(path string, entry fs.DirEntry, err error) error {
+	err = filepath.WalkDir(l.root, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		skipped := path != l.root && l.leavesBehind(path)
+		skipped := path != l.root && l.leavesBehind(path, entry)
 		switch {
 		case path == l.root:
 			return l.readIgnored(ctx, path)
 		case skipped && entry.IsDir():
-			return fs.SkipDir
+			return cmp.Or(l.addIncluded(path), fs.SkipDir)
 		case skipped:
-			return nil
+			return l.addIncluded(path)
 		case entry.IsDir() && l.hasUnreadRules(path):
 			if err := l.readIgnored(ctx, path); err != nil {
 				return err
@@ -116,7 +130,16 @@ func (l *fileList) addTree(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return l.addLinks(links)
+	if err := l.addLinks(links); err != nil {
+		return err
+	}
+	l.forgetIncluded()
+	err = l.checkIncluded()
+	if err != nil && l.forSession {
+		l.warn("warning: %v", err)
+		return nil
+	}
+	return err
 }
 
 func fileBelow(dir, path string) (file, error) {

@@ -1,8 +1,10 @@
 package project
 
 import (
+	"io/fs"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/firesteel/firesteel/lib/toolfiles"
@@ -10,22 +12,50 @@ import (
 
 // toolOutput matches the relative paths of ignored files that no program reads.
 var toolOutput = regexp.MustCompile(
-	`^(htmlcov|[^/]*\.lock)$|(^|/)(node_modules|metastore_db|derby\.log|Thumbs\.db)$|(\.pyc|~)$`)
+	`^(build|dist|htmlcov|[^/]*\.lock)$|(^|/)(node_modules|metastore_db|derby\.log|Thumbs\.db)$|(\.pyc|~)$`)
 
-// leavesBehind reports whether a path below the root is not sent, and records it if a program might need it.
-func (l *fileList) leavesBehind(path string) bool {
-	switch name := filepath.Base(path); {
-	case toolfiles.IsOfTool(path):
-	case strings.HasPrefix(name, "."):
-		l.hidden = append(l.hidden, path)
-	case !l.ignored[path]:
+// leavesBehind reports whether only include can send a path below the root, and records why.
+func (l *fileList) leavesBehind(path string, entry fs.DirEntry) bool {
+	name := below(l.root, path)
+	isOfTool := toolfiles.IsOfTool(path)
+	isHidden := strings.HasPrefix(entry.Name(), ".")
+	isSentByDefault := !isOfTool && !isHidden && !l.ignored[path]
+	if l.selection.excludes(name, isDir(path)) {
+		l.excluded = append(l.excluded, path)
+		if isSentByDefault {
+			l.dropped = append(l.dropped, path)
+		}
+		return true
+	}
+	switch {
+	case isSentByDefault:
 		return false
-	case path == filepath.Join(l.root, "build"), path == filepath.Join(l.root, "dist"):
-		l.otherUnsent = append(l.otherUnsent, path)
-	case !toolOutput.MatchString(below(l.root, path)):
+	case isOfTool:
+	case isHidden:
+		l.hidden = append(l.hidden, path)
+	case !toolOutput.MatchString(name):
 		l.withheld = append(l.withheld, path)
 	}
+	l.unsent = append(l.unsent, path)
 	return true
+}
+
+// forgetIncluded removes the paths that include has sent from those that are reported. A directory remains
+// if it has undecided data files.
+func (l *fileList) forgetIncluded() {
+	if len(l.selection.include) == 0 {
+		return
+	}
+	search := l.newDataSearch(nil)
+	isDecided := func(path string) bool {
+		if !search.sent[below(l.root, path)] {
+			return false
+		}
+		e, ok := l.openUnsent(path, nil)
+		return ok && len(search.search(e)) == 0
+	}
+	l.withheld = slices.DeleteFunc(l.withheld, isDecided)
+	l.hidden = slices.DeleteFunc(l.hidden, isDecided)
 }
 
 // reportLeftBehind reports the files that are not sent, and that a program might need.
@@ -43,6 +73,7 @@ func (l *fileList) reportLeftBehind() {
 		}
 	}
 	report("note: not sent, because Git ignores them: %s", l.withheld)
+	report("note: not sent, or only in part, because "+excludeKey+" matches them: %s", l.dropped)
 	var dotenvs, others []string
 	for _, path := range l.hidden {
 		if toolfiles.IsDotenv(path) {
@@ -56,6 +87,7 @@ func (l *fileList) reportLeftBehind() {
 		verb = "is"
 	}
 	report("note: %s "+verb+" not sent; if your code needs such variables, use clusterctl secrets", dotenvs)
-	report("note: not sent, because they are hidden: %s; if your code needs one, rename it", others)
+	report("note: not sent, because they are hidden: %s; if your code needs one, list it in "+includeKey+
+		" under "+selectionTable, others)
 	report("warning: not sent, because these links form a loop: %s", l.loops)
 }

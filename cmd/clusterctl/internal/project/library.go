@@ -27,6 +27,9 @@ func (p *project) openLibrary(ctx context.Context, name, dir string, files *file
 	if lib.settings, err = settingsOf(dir); err != nil {
 		return lib, err
 	}
+	if generated := lib.versionFile(); generated != "" {
+		files.sentOtherwise = append(files.sentOtherwise, filepath.Join(dir, generated))
+	}
 	if dir == p.root {
 		lib.prefix = p.relative(dir)
 	}
@@ -47,6 +50,7 @@ func (p *project) openLibrary(ctx context.Context, name, dir string, files *file
 		lib.projectRules = filepath.Join(rules, ".gitignore")
 	}
 	err = lib.addTree(ctx)
+	files.dropped = append(files.dropped, lib.dropped...)
 	files.withheld = slices.DeleteFunc(files.withheld, func(path string) bool { return path == dir })
 	files.withheld = append(files.withheld, lib.withheld...)
 	files.hidden = slices.DeleteFunc(files.hidden, func(path string) bool { return below(dir, path) != "" })
@@ -64,6 +68,10 @@ func (p *project) addLibrary(ctx context.Context, name string, dir lockedDirecto
 	installed := p.laptop.installedFrom(dir.Path)
 	if installed == nil && lib.Tool.UV.Package == false { // uv installs only its dependencies
 		return nil, nil
+	}
+	if !lib.inProject {
+		files.libraries = append(files.libraries, lib.fileList)
+		files.sentOtherwise = append(files.sentOtherwise, dir.Path)
 	}
 	if installed != nil && installed.Layout != nil && isUpToDate(*installed) {
 		return lib.addSources(*installed, files)

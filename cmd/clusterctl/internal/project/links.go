@@ -14,6 +14,10 @@ type linkCopier struct {
 }
 
 func (l *fileList) addLinks(links []file) error {
+	links, err := l.addIncludedLinks(links)
+	if err != nil {
+		return err
+	}
 	c := linkCopier{fileList: l, regular: slices.Clone(l.files), links: links}
 	for _, link := range links {
 		before := len(l.files)
@@ -21,11 +25,29 @@ func (l *fileList) addLinks(links []file) error {
 			return err
 		}
 		if len(l.files) == before {
-			l.otherUnsent = append(l.otherUnsent, link.path)
+			l.unsent = append(l.unsent, link.path)
 			l.warn("warning: %s is not sent: it links to no file of the project", link.path)
 		}
 	}
 	return nil
+}
+
+// addIncludedLinks adds what include selects through the links whose targets are not sent. It returns the other links.
+func (l *fileList) addIncludedLinks(links []file) (others []file, err error) {
+	for _, link := range links {
+		before := len(l.files)
+		if l.nameOf(absolute("", link.path)) == "" {
+			if err := l.addIncluded(link.path); err != nil {
+				return nil, err
+			}
+		}
+		if len(l.files) == before {
+			others = append(others, link)
+		} else {
+			l.unsent = append(l.unsent, link.path)
+		}
+	}
+	return others, nil
 }
 
 // addCopy adds the target of a link under the link's name. followed has the links that have led to it.
@@ -41,6 +63,9 @@ func (c linkCopier) addCopy(link file, followed []string) error {
 		return nil
 	}
 	for _, f := range renamed(c.regular, target, link.name) {
+		if c.selection.excludes(f.name, f.info.IsDir()) {
+			continue
+		}
 		if err := c.add(f); err != nil {
 			return err
 		}

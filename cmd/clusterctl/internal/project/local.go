@@ -87,6 +87,7 @@ func (p *project) addLocalPackages(ctx context.Context, locked packages, files *
 // addDistributionFile adds the content of a local wheel or source distribution.
 func (p *project) addDistributionFile(ctx context.Context, pkg lockedPackage, files *fileList) error {
 	file := p.localFile(pkg)
+	files.sentOtherwise = append(files.sentOtherwise, file)
 	args, isWheel := []string{fileURL(file)}, strings.HasSuffix(file, ".whl")
 	if len(pkg.Wheels) > 1 { // uv selects one
 		args = []string{"--no-index", "--find-links", fileURL(filepath.Dir(file)), pkg.Name + "==" + pkg.Version}

@@ -118,7 +118,13 @@ func (p *project) readInlineMetadata() error {
 	}
 	m := &p.manifest
 	m.source = p.Script
-	return m.read(p.Script, commentPrefix.ReplaceAllString(block[1], ""), &m.settings, &m.Tool.UV)
+	text := commentPrefix.ReplaceAllString(block[1], "")
+	var document selectionDocument
+	if decodeTOML(p.Script, text, &document) == nil && document.Tool.Firesteel != nil {
+		return fmt.Errorf("invalid %s: inline metadata cannot have %s; move it to the project's %s", p.Script,
+			selectionTable, pyprojectFile)
+	}
+	return m.read(p.Script, text, &m.settings, &m.Tool.UV)
 }
 
 func (p *project) readRequirements() (err error) {

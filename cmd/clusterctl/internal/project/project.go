@@ -13,6 +13,9 @@
 //
 // Local dependencies are built in a copy, because a build in the user's tree can include deleted
 // and ignored files.
+//
+// A job that misses a data file can succeed with a wrong result, and a check while it runs comes after
+// its first writes. So the user decides at the submission whether such files are sent (undecided.go).
 package project
 
 import (
@@ -48,6 +51,11 @@ type Options struct {
 	Variables map[string]string
 	// Uploads are the paths of the files that a submission sends beside the project.
 	Uploads []string
+	// OtherUploads are the paths of its archives, jars and Python files.
+	OtherUploads []string
+	// ForSession is set for firesteel.session(). Its program runs on this host and can read the files that
+	// are not sent, so those are only reported.
+	ForSession bool
 	// To is an existing directory for the archive.
 	To   string
 	Warn func(format string, args ...any)
@@ -118,6 +126,9 @@ func Pack(ctx context.Context, o Options) (*Packed, error) {
 	}
 	path, err := p.addLocalPackages(ctx, locked, files)
 	if err != nil {
+		return nil, err
+	}
+	if err := p.checkDecided(files); err != nil {
 		return nil, err
 	}
 	p.reportDifferences(locked)

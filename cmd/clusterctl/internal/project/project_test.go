@@ -182,8 +182,8 @@ func TestPackOfACompleteLock(t *testing.T) {
 		lock += fmt.Sprintf("[[packages]]\nname = %q\nversion = '99'\n%s\n", name, pureWheel)
 		lines = append(lines, name+"==99 --hash=sha256:aa")
 	}
-	f := newFixture(t, tree{pylockFile: lock, ".gitignore": "key", pyprojectFile: "dependency-groups.dev = ['faker']"},
-		empty("key jobs/a.py numpy.py ../shared/a.py"))
+	f := newFixture(t, tree{pylockFile: lock, ".gitignore": "a.key",
+		pyprojectFile: "dependency-groups.dev = ['faker']"}, empty("a.key jobs/a.py numpy.py ../shared/a.py"))
 	f.Script = f.at("jobs/a.py")
 	t.Setenv("UV", testtool.Path(t, "false")) // nothing is left to resolve
 	t.Setenv("PYTHONPATH", f.at("../shared"))
@@ -200,7 +200,7 @@ func TestPackOfACompleteLock(t *testing.T) {
 	equal(t, "entries", f.short(slices.Sorted(maps.Keys(entries))...),
 		packagesDir+"/firesteel.py jobs/ jobs/a.py numpy.py pylock.toml pyproject.toml")
 	equal(t, "has the module", entries[packagesDir+"/firesteel.py"] == "600 "+string(python.Module), true)
-	f.wantMessages("cluster: faker.", "rename them: shop/numpy.py", "import from shared.", "ignores them: key")
+	f.wantMessages("cluster: faker.", "rename them: shop/numpy.py", "import from shared.", "ignores them: a.key")
 	left, err := os.ReadDir(f.scratch)
 	must(t, err)
 	equal(t, "remaining temporary files", len(left), 0)
