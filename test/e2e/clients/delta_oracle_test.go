@@ -69,7 +69,10 @@ func TestDeltaCatalogMatchesStockSpark(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(wanted)) {
 		counts[compareOutcomes(t, got[name], wanted[name])]++
 	}
-	t.Log(counts)
+	// A fault in the set-up would make programs fail on both sides.
+	if want := map[string]int{"same result": 61, "failed on both": 16, "rejected": 6}; !maps.Equal(counts, want) {
+		t.Errorf("outcomes = %v, want %v", counts, want)
+	}
 }
 
 // compareOutcomes returns the kind of a program's outcome.
