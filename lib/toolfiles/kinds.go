@@ -29,25 +29,28 @@ var (
 	byproductName = anyOf(
 		// Builds and installers write these.
 		`.+\.(so|pyd|pyz|dylib|dll|o|class|egg|whl|spec|mo|pot|sage\.py)|(?-i:MANIFEST)|_version\.py`,
-		`develop-eggs|sdist|wheels|wheelhouse|python-wheels|pip-wheel-metadata|pip-(log|delete-this-directory)\.txt`,
+		`develop-eggs|sdist|wheelhouse|python-wheels|pip-wheel-metadata|pip-(log|delete-this-directory)\.txt`,
 		`_build|_site|cython_debug|.+\.lock|(poetry|pdm)\.toml`,
 		// Tests and linters write these.
 		`htmlcov|(coverage|nosetests|junit.*|pytest.*)\.xml|coverage\.(json|lcov)|lcov\.info|.+[.,]cover|.+\.prof`,
 		`test-(results|reports)|dmypy\.json|pyrightconfig\.json`,
 		// Editors and operating systems write these.
 		`.+~|#.+#|~\$.+|.+\.(sw[op]|bak|orig|rej|tmp|iml|code-workspace|sublime-\w+)|.+:Zone\.Identifier`,
-		`(eh)?thumbs\.db|desktop\.ini|__MACOSX|(?-i:tags|TAGS)|tempCodeRunnerFile\.py`,
+		`(eh)?thumbs\.db|desktop\.ini|__MACOSX|tempCodeRunnerFile\.py`,
 		`profile_default|ipython_config\.py|__marimo__|(CLAUDE|AGENTS)(\.local)?\.md`,
 		// Running programs write these.
-		`.+\.log(\.[\d_-]+)?(\.gz)?|nohup\.out|.+\.pid|celerybeat-schedule.*|.+\.sqlite3-journal`,
+		`nohup\.out|.+\.pid|celerybeat-schedule.*|.+\.sqlite3-journal`,
 		`spark-warehouse|metastore_db|spark-events|mlruns|mlartifacts|mlflow\.db|wandb|lightning_logs|catboost_info`)
 )
 
 var (
 	// buildOutput matches the start of a path in the directories that only builds and loggers write.
-	buildOutput = regexp.MustCompile(`^(build|dist|target|site|cover|logs?)/|` +
+	buildOutput = regexp.MustCompile(`^(build|dist|target|site|cover|logs?|wheels|tags|TAGS)/|` +
 		`(^|/)(build/(lib|bdist|temp)(\.[^/]+)?/|dist/[^/]+\.tar\.gz/|marimo/_(static|lsp)/|` +
 		`(env|ENV)/(bin|lib|lib64|include|Scripts|Lib|pyvenv\.cfg)/)`)
+	logFile = regexp.MustCompile(`(?i)\.log(\.[\d_-]+)?(\.gz)?$`)
+	// dataDir matches a path in which logs are the input of a job.
+	dataDir = regexp.MustCompile(`(?i)(^|/)(data|raw|inputs?)/`)
 	// mostlyOfTools matches a path in which few files are data: a hidden one, or that of a nested build.
 	mostlyOfTools = regexp.MustCompile(`(^|/)(\.|(build|dist|target)/)`)
 	dataFormat    = regexp.MustCompile(`(?i)(^|/)\.data(/|$)|\.(csv|tsv|txt|dat|jsonl|ndjson|parquet|avro|orc|arrow|` +
@@ -66,7 +69,8 @@ func anyOf(alternatives ...string) *regexp.Regexp {
 // tools. New tools keep appearing, so a hidden file, or a file in a hidden directory, is data only if
 // it has the extension of a data format or is in .data.
 func IsData(name string) bool {
-	if !MayHoldData(name) {
+	isOwnLog := logFile.MatchString(name) && !dataDir.MatchString(name)
+	if isOwnLog || !MayHoldData(name) {
 		return false
 	}
 	return !mostlyOfTools.MatchString(name) || dataFormat.MatchString(name)

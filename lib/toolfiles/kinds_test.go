@@ -10,7 +10,7 @@ func TestIsData(t *testing.T) {
 		true: `rejects.csv data/raw/sales_2026-10.csv local_settings.py settings.ini conf/local.yaml db.sqlite3
 			lib/rules.py downloads/a.zip instance/config.py env/prod.yaml data/target/y.csv data/logs/events.json
 			out/_delta_log/0.json model.pkl geo_cache.csv service_accounts.csv keys.csv secretaries.csv last_id
-			.rates.csv conf/.lookup.parquet .state/last_id.txt .data/rates.json`,
+			.rates.csv conf/.lookup.parquet .state/last_id.txt .data/rates.json data/access.log data/tags/a.csv`,
 		false: `.env .env.production prod.env .envrc tls/ca.pem a.key credentials.json credentials-prod.json
 			secrets.toml secrets/db client_secret_1.json gcp-service-account.json id_rsa .aws/config .netrc
 			.venv/bin/python venv/a.csv env/bin/activate a/__pycache__/a.pyc .mypy_cache/a.db .cache/a.parquet

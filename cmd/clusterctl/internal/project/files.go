@@ -52,6 +52,8 @@ type fileList struct {
 	libraries []*fileList
 	// sentOtherwise has the paths of local dependencies, and of the modules that their builds generate.
 	sentOtherwise []string
+	// protected has the credentials and caches that include matches, but does not send.
+	protected []string
 	// loops has the links inside linked directories that lead back to one of their parents.
 	loops []string
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // addIncluded adds what include selects at or below a path that is otherwise not sent.
@@ -26,10 +27,18 @@ func (l *fileList) addSelected(e unsentEntry, patterns []pattern) error {
 	if len(patterns) == 0 {
 		return nil
 	}
-	if e.isCredential() || e.isToolState() {
+	selects := func(p pattern) bool { return l.selection.selects(p, e.name, isDir) }
+	isProtected := e.isCredential() || e.isToolState()
+	if isProtected && !slices.ContainsFunc(patterns, func(p pattern) bool { return p.spellsOut(e.name) }) {
+		if slices.ContainsFunc(patterns, selects) && !strings.HasPrefix(e.info.Name(), ".") {
+			l.protected = append(l.protected, e.path)
+		}
+		return nil
+	}
+	if isProtected {
 		patterns = slices.DeleteFunc(patterns, func(p pattern) bool { return !p.spellsOut(e.name) })
 	}
-	isSelected := slices.ContainsFunc(patterns, func(p pattern) bool { return l.selection.selects(p, e.name, isDir) })
+	isSelected := slices.ContainsFunc(patterns, selects)
 	switch {
 	case isDir && len(patterns) > 0:
 		return l.addSelectedDir(e, patterns, isSelected)

@@ -74,6 +74,8 @@ func (l *fileList) reportLeftBehind() {
 	}
 	report("note: not sent, because Git ignores them: %s", l.withheld)
 	report("note: not sent, or only in part, because "+excludeKey+" matches them: %s", l.dropped)
+	report("warning: not sent, because they look like credentials or caches: %s; if they are data, list their "+
+		"exact paths in "+includeKey, l.protected)
 	var dotenvs, others []string
 	for _, path := range l.hidden {
 		if toolfiles.IsDotenv(path) {
