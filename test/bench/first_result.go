@@ -65,6 +65,8 @@ func firstResultRows() []Row {
 			(*notebookBench).deltaStatements),
 		row("path-check", "a write of 1,000 tasks with the check of shared paths",
 			fmt.Sprintf("<= %vx of the time without it", pathCheckGoal), nil, (*notebookBench).pathCheck),
+		row("task-python", "a loop of copy.deepcopy in a project's task; requires scripts/setup --python",
+			fmt.Sprintf("<= %vx of plain Python", taskPythonGoal), nil, (*notebookBench).taskPython),
 		row("first-result-python", "the first UDF with a project's environment; requires scripts/setup --python",
 			fmt.Sprintf("<= %vx of the worker's Python; after a change <= %vx of a new server", cachedEnvironmentGoal,
 				projectChangeGoal), nil, (*notebookBench).ownPython),

@@ -146,13 +146,7 @@ for round in range(-1, int(sys.argv[2])):
 func (n *notebookBench) pathCheck() {
 	n.site.Ana.Write("writes.py", alternatingWrites)
 	dir := n.site.Shared() + "/firesteel/groups/" + reference.Group
-	times := map[string]Samples{}
-	for line := range strings.Lines(n.run(fmt.Sprint("clusterctl submit writes.py ", dir, " ", 2*n.Jobs))) {
-		check, text, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if took, err := time.ParseDuration(text); err == nil {
-			times[check] = append(times[check], took)
-		}
-	}
+	times := timesByLabel(n.run(fmt.Sprint("clusterctl submit writes.py ", dir, " ", 2*n.Jobs)))
 	with, without := times["true"], times["false"]
 	n.lines = append(n.lines, with.Line("with the check", Bounds{}), without.Line("without it", Bounds{}),
 		Most("with the check against without it (medians)", "ratio", "x", ms(with.Median())/ms(without.Median()),
