@@ -183,7 +183,7 @@ func commands() []Command {
 		&SubmitDriver{Driver{Cores: 1, MemoryMB: 2, Supervise: true, Needs: []ResourceAmount{{"gpu", 1}}}, driverIDs,
 			"key", 5, Limits{1000, 1 << 20, 1 << 30, 5}, nil},
 		&KillDriver{"driver-0000", 3, 10}, &DriverStateChanged{"driver-0000", DriverFailed, "e", 3, 10, "w", true, 10,
-			testFlapPenalty(), true, true, 2, 4, true},
+			testFlapPenalty(), true, true, 2, 4, true, true},
 		&ClearCompleted{}, &DriverLost{"driver-0000", "w", "r", 3, 10, true}, &ReleaseDriver{"driver-0000", 4, 2},
 		&ConfirmDown{"w", "r", 3, 10},
 		&SetCluster{"c", 3, 0}, &SetTicketKey{[]byte("0123456789abcdef")},

@@ -103,3 +103,13 @@ func TestLiveClientOfAnOlderClusterKeepsItsBase(t *testing.T) {
 		equal(t, "later client", h.getDriver(h.driver(clientOf(anaKey))).Client.KeepsServerBase, false)
 	}
 }
+
+func TestLiveClientKeepsTheDefaultDirectoryOfItsTime(t *testing.T) {
+	t.Parallel()
+	h := firstFormat(t)
+	h.do(&RaiseFormat{To: OwnDirsFormat - 1}, nil)
+	earlier := h.driver(supervised, clientOf(anaKey))
+	h.do(&FinishUpgrade{To: OwnDirsFormat, Basis: h.state().UpgradeBasis()}, nil)
+	equal(t, "earlier client", h.getDriver(earlier).Client.HasFormerDir, true)
+	equal(t, "later client", h.getDriver(h.driver(clientOf(anaKey))).Client.HasFormerDir, false)
+}

@@ -200,6 +200,8 @@ type DriverStateChanged struct {
 	RetryAt int64 `cbor:"400,keyasint,omitempty"`
 	// Ran is set with ERROR if the run had a process, and its restart has failed.
 	Ran bool `cbor:"401,keyasint,omitempty"`
+	// Rejected is set if a check has ended the run, and would end every other run too.
+	Rejected bool `cbor:"610,keyasint,omitempty"`
 }
 
 func (c *DriverStateChanged) apply(t *txn) (any, *Refusal) {
@@ -229,6 +231,8 @@ func (c *DriverStateChanged) apply(t *txn) (any, *Refusal) {
 			return nil, nil
 		}
 	}
+	d = copyDriver(d)
+	d.Rejected = c.Rejected
 	t.endDriver(d, c.State, c.Exception, c.At, c.Retained)
 	return nil, nil
 }

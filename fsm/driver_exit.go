@@ -44,6 +44,7 @@ func (c *DriverStateChanged) applyExit(t *txn) bool {
 		return false
 	default:
 		t.forgetTimeLimit(d)
+		d.Rejected = c.Rejected
 		t.endDriverAsOf(c.exitTime(d), d, c.State, c.Exception, c.At, c.Retained)
 	}
 	if c.State == DriverFinished {

@@ -372,6 +372,8 @@ type Driver struct {
 	Notes *RunNotes `cbor:"370,keyasint,omitempty"`
 	// Output is nil unless a run has written files that later runs need. States share it.
 	Output *JobOutput `cbor:"410,keyasint,omitempty"`
+	// Rejected is as in the DriverStateChanged that has ended it. A schedule does not retry such a driver.
+	Rejected bool `cbor:"610,keyasint,omitempty"`
 	// Requires is what the submission declares, see Requirements. States share it.
 	Requires []Requirement `cbor:"390,keyasint,omitempty"`
 	// Scheduled is nil unless a schedule has submitted it.

@@ -347,6 +347,9 @@ func (t *txn) endAttempt(d *Driver) {
 		t.failAttempt(sc, run, CauseTimeLimit, "", d.Ended)
 	default:
 		t.failAttempt(sc, run, CauseDriver, d.Exception, d.Ended)
+		if d.Rejected && run.State == RunWaiting {
+			t.completeRun(sc, run, RunFailed, d.Ended)
+		}
 	}
 	retained := copyDriver(d)
 	retained.Description = nil

@@ -151,6 +151,22 @@ func TestStoppedRunThatExitsWithZeroIsRetried(t *testing.T) {
 	}
 }
 
+func TestRejectedRunIsNotRetried(t *testing.T) {
+	t.Parallel()
+	for _, end := range []DriverStateChanged{{State: DriverError}, {State: DriverFailed, Unsignaled: true}} {
+		for rejected, want := range map[bool]RunState{false: RunWaiting, true: RunFailed} {
+			h := withSchedule(t, 2)
+			end.ID = h.startRun(100)
+			end.WorkerID = "w"
+			end.Rejected = rejected
+			h.do(&end, nil)
+			if got := h.schedule().Runs[0].State; got != want {
+				t.Errorf("state of the run after %+v = %v, want %v", end, got, want)
+			}
+		}
+	}
+}
+
 func TestPauseRecordsAWaitingDueTime(t *testing.T) {
 	t.Parallel()
 	h := withSchedule(t, 0)

@@ -96,12 +96,15 @@ const (
 	Streams = "@streams"
 )
 
-// Properties of a driver that StreamRecord.java reads.
+// StreamsProperty is the system property of a driver that has the absolute path of Streams, see StreamRecord.java.
+const StreamsProperty = "firesteel.streams.dir"
+
+// The names of a private catalog's database and of its default warehouse in a ServerDir.
 const (
-	// StreamsProperty has the absolute path of Streams.
-	StreamsProperty = "firesteel.streams.dir"
-	// ScriptProperty has the name of the script or the main class. It can also be set in a session.
-	ScriptProperty = "firesteel.streams.script"
+	Metastore = "metastore_db"
+	Warehouse = "spark-warehouse"
+	// WarehouseRecord has the URL of the warehouse with which the catalog was created, see PrivateCatalog.java.
+	WarehouseRecord = ".firesteel-warehouse"
 )
 
 // ChunkSize is the most bytes that one request reads or writes.

@@ -161,8 +161,9 @@ func (sel *Selector) hasPrivateCatalog(ctx context.Context, user string) (bool, 
 		if !server.GetDirectory() && !server.GetPartial() {
 			continue
 		}
-		if _, found, err := list(path.Join(server.GetPath(), "metastore_db")); found || err != nil {
-			return found, err
+		// A job in the notebook directory leaves an empty one.
+		if files, _, err := list(path.Join(server.GetPath(), storage.Metastore)); len(files) > 0 || err != nil {
+			return len(files) > 0, err
 		}
 	}
 	return false, err

@@ -14,7 +14,8 @@ func specOf(words string) *fsm.ScheduleSpec {
 	known := map[string][2]string{
 		"connect": {appconf.ConnectClientKey, "default"}, "project": {appconf.PythonProjectKey, "p"},
 		"fresh": {appconf.JobDirKey, "fresh"}, "named": {appconf.JobDirKey, "sales"},
-		"pinned": {appconf.PathBaseKey, "server"}, "moved": {appconf.PathBaseKey, "job"},
+		"notebook": {appconf.JobDirKey, "@notebook"},
+		"pinned":   {appconf.PathBaseKey, "server"}, "moved": {appconf.PathBaseKey, "job"},
 	}
 	spec := &fsm.ScheduleSpec{Properties: map[string]string{}}
 	for word := range strings.FieldsSeq(words) {
@@ -23,7 +24,7 @@ func specOf(words string) *fsm.ScheduleSpec {
 	return spec
 }
 
-func TestDefinitionDoesNotMoveTheFilesOfAScheduleAsASideEffect(t *testing.T) {
+func TestDefinitionBeforeTheUpgradeDoesNotMoveTheFilesOfASchedule(t *testing.T) {
 	t.Parallel()
 	const accepted = "<nil>"
 	for _, c := range []struct{ before, after, want string }{
@@ -42,7 +43,28 @@ func TestDefinitionDoesNotMoveTheFilesOfAScheduleAsASideEffect(t *testing.T) {
 	} {
 		old := &fsm.Schedule{Key: fsm.ScheduleKey{Name: "etl"}, Spec: specOf(c.before)}
 		next := fsm.NewSchedule{Spec: specOf(c.after)}
-		if err := checkSameDirectories(old, next, true); !strings.Contains(fmt.Sprint(err), c.want) {
+		err := checkSameDirectories(fsm.OwnDirsFormat-1, old, next, true)
+		if !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("from %q to %q: error = %v, want %q", c.before, c.after, err, c.want)
+		}
+	}
+}
+
+func TestScheduleLeavesTheNotebookDirectoryOnlyOnRequest(t *testing.T) {
+	t.Parallel()
+	const accepted = "<nil>"
+	for _, c := range []struct{ before, after, want string }{
+		{"connect notebook", "connect", "~/default: add --job-dir @notebook or the property " +
+			"spark.firesteel.jobDir=@notebook, or copy any files that they need to storage:~/@jobs/schedule-etl, " +
+			"and add --job-dir schedule-etl"},
+		{"connect notebook", "connect named", accepted},
+		{"connect notebook pinned", "connect notebook", accepted},
+		{"connect", "connect project", accepted},
+		{"", "connect", accepted},
+	} {
+		old := &fsm.Schedule{Key: fsm.ScheduleKey{Name: "etl"}, Spec: specOf(c.before)}
+		err := checkSameDirectories(fsm.OwnDirsFormat, old, fsm.NewSchedule{Spec: specOf(c.after)}, false)
+		if !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("from %q to %q: error = %v, want %q", c.before, c.after, err, c.want)
 		}
 	}
@@ -52,7 +74,7 @@ func TestFileOfAScheduleDoesNotDropItsFreshDirectories(t *testing.T) {
 	t.Parallel()
 	old := &fsm.Schedule{Key: fsm.ScheduleKey{Name: "etl"}, Spec: specOf("fresh")}
 	const want = "clusterctl schedule update etl --unset spark.firesteel.jobDir"
-	err := checkSameDirectories(old, fsm.NewSchedule{Spec: specOf("")}, false)
+	err := checkSameDirectories(fsm.OwnDirsFormat, old, fsm.NewSchedule{Spec: specOf("")}, false)
 	if !strings.Contains(fmt.Sprint(err), want) {
 		t.Errorf("error = %v, want %q", err, want)
 	}

@@ -160,7 +160,7 @@ func (a Server) PutSchedules(ctx context.Context, r *clusterpb.PutSchedulesReque
 		}
 		in, err := a.admitInPlaceOf(ctx, s, d, old)
 		if err == nil && exists && len(old.Runs) > 0 {
-			err = checkSameDirectories(old, in, r.GetReplacesFile() != "")
+			err = checkSameDirectories(s.Format(), old, in, r.GetReplacesFile() != "")
 		}
 		if err == nil && r.GetStrict() {
 			err = schedulefile.CheckUnambiguous(in.Spec, stored)

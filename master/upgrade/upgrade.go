@@ -46,7 +46,8 @@ func (u *Upgrader) Refusals(s *fsm.State) (refusals []*clusterpb.UpgradeItem) {
 			refusals = append(refusals, olderWorkerRefusal(w))
 		}
 	}
-	return append(refusals, users.UpgradeRefusals(s, u.Settings.Auth, now())...)
+	directories := itemsOf(pinning.DirectoryChoices(s), clusterpb.UpgradeItem_REFUSAL)
+	return slices.Concat(refusals, users.UpgradeRefusals(s, u.Settings.Auth, now()), directories)
 }
 
 // isOlder reports whether a worker may have an earlier protocol. Without a session, as just after a failover, only its

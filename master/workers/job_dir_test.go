@@ -23,7 +23,11 @@ func TestLaunchHasTheDirectoriesOfADriver(t *testing.T) {
 		"clusterctl": {driver: fsm.Driver{SubmittedBy: via(history.ViaClusterctl)},
 			want: &clusterpb.LaunchDriver{HasJobDir: true}},
 		"client": {driver: fsm.Driver{Client: &fsm.ConnectClient{User: "ana", Server: "etl"}},
-			want: &clusterpb.LaunchDriver{HasJobDir: true, HasJobBase: true, ServerDir: "users/ana/etl"}},
+			want: &clusterpb.LaunchDriver{HasJobDir: true, HasJobBase: true, HasOwnDir: true,
+				ServerDir: "users/ana/etl"}},
+		"client of 0.10.0": {
+			driver: fsm.Driver{Client: &fsm.ConnectClient{User: "ana", Server: "etl", HasFormerDir: true}},
+			want:   &clusterpb.LaunchDriver{HasJobDir: true, HasJobBase: true, ServerDir: "users/ana/etl"}},
 		"schedule": {driver: scheduled,
 			want: &clusterpb.LaunchDriver{HasJobDir: true, Scheduled: true, DefaultJobDir: "schedule-nightly"}},
 	} {

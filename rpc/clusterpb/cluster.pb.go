@@ -4642,7 +4642,9 @@ type DriverReport struct {
 	// Of ERROR: a file or a host name of the submission does not exist.
 	NotFound bool `protobuf:"varint,401,opt,name=not_found,json=notFound,proto3" json:"not_found,omitempty"`
 	// Of a running driver whose run is not its first: a process has started.
-	Started       bool `protobuf:"varint,402,opt,name=started,proto3" json:"started,omitempty"`
+	Started bool `protobuf:"varint,402,opt,name=started,proto3" json:"started,omitempty"`
+	// Of FAILED and ERROR: a check has ended the run, and would end every other run too.
+	Rejected      bool `protobuf:"varint,610,opt,name=rejected,proto3" json:"rejected,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4806,6 +4808,13 @@ func (x *DriverReport) GetNotFound() bool {
 func (x *DriverReport) GetStarted() bool {
 	if x != nil {
 		return x.Started
+	}
+	return false
+}
+
+func (x *DriverReport) GetRejected() bool {
+	if x != nil {
+		return x.Rejected
 	}
 	return false
 }
@@ -6004,6 +6013,10 @@ type LaunchDriver struct {
 	ServerDir string `protobuf:"bytes,481,opt,name=server_dir,json=serverDir,proto3" json:"server_dir,omitempty"`
 	// Of a Spark Connect client: it is not from before the upgrade to 0.10.0, so Spark follows it to a job directory.
 	HasJobBase bool `protobuf:"varint,482,opt,name=has_job_base,json=hasJobBase,proto3" json:"has_job_base,omitempty"`
+	// Of a Spark Connect client: it is not from before the upgrade to 0.11.0, so it runs in server_dir only on request.
+	HasOwnDir bool `protobuf:"varint,610,opt,name=has_own_dir,json=hasOwnDir,proto3" json:"has_own_dir,omitempty"`
+	// Of a scheduled run: the present definition of its schedule has had a successful run.
+	HasSucceeded bool `protobuf:"varint,611,opt,name=has_succeeded,json=hasSucceeded,proto3" json:"has_succeeded,omitempty"`
 	// The IDs of the driver's earlier runs, and of those of earlier attempts of its scheduled run, newest first.
 	EarlierRuns []string `protobuf:"bytes,410,rep,name=earlier_runs,json=earlierRuns,proto3" json:"earlier_runs,omitempty"`
 	// Where earlier runs of the driver or of its schedule have written; unset if no worker has reported that.
@@ -6280,6 +6293,20 @@ func (x *LaunchDriver) GetServerDir() string {
 func (x *LaunchDriver) GetHasJobBase() bool {
 	if x != nil {
 		return x.HasJobBase
+	}
+	return false
+}
+
+func (x *LaunchDriver) GetHasOwnDir() bool {
+	if x != nil {
+		return x.HasOwnDir
+	}
+	return false
+}
+
+func (x *LaunchDriver) GetHasSucceeded() bool {
+	if x != nil {
+		return x.HasSucceeded
 	}
 	return false
 }
@@ -8081,7 +8108,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\tHeartbeat\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x127\n" +
 	"\x05usage\x18\x02 \x01(\v2!.firesteel.cluster.v1.WorkerUsageR\x05usage\"\x11\n" +
-	"\x0fDecommissioning\"\xb6\x05\n" +
+	"\x0fDecommissioning\"\xd3\x05\n" +
 	"\fDriverReport\x12\x15\n" +
 	"\x06run_id\x18\x01 \x01(\tR\x05runId\x127\n" +
 	"\x05state\x18\x02 \x01(\x0e2!.firesteel.cluster.v1.DriverStateR\x05state\x12\x18\n" +
@@ -8104,7 +8131,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\tworker_id\x18B \x01(\tR\bworkerId\x12\x1d\n" +
 	"\ttransient\x18\x90\x03 \x01(\bR\ttransient\x12\x1c\n" +
 	"\tnot_found\x18\x91\x03 \x01(\bR\bnotFound\x12\x19\n" +
-	"\astarted\x18\x92\x03 \x01(\bR\astarted\"!\n" +
+	"\astarted\x18\x92\x03 \x01(\bR\astarted\x12\x1b\n" +
+	"\brejected\x18\xe2\x04 \x01(\bR\brejected\"!\n" +
 	"\aGoodbye\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\"\xa4\t\n" +
 	"\rMasterMessage\x12\x12\n" +
@@ -8202,7 +8230,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"executorId\x129\n" +
 	"\x05state\x18\x03 \x01(\x0e2#.firesteel.cluster.v1.ExecutorStateR\x05state\"\x14\n" +
 	"\x12DecommissionWorker\"\x14\n" +
-	"\x12RecommissionWorker\"\xfc\f\n" +
+	"\x12RecommissionWorker\"\xc3\r\n" +
 	"\fLaunchDriver\x12\x1b\n" +
 	"\tdriver_id\x18\x01 \x01(\tR\bdriverId\x12\x15\n" +
 	"\x06run_id\x18\x02 \x01(\tR\x05runId\x12\x18\n" +
@@ -8240,7 +8268,9 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\n" +
 	"server_dir\x18\xe1\x03 \x01(\tR\tserverDir\x12!\n" +
 	"\fhas_job_base\x18\xe2\x03 \x01(\bR\n" +
-	"hasJobBase\x12\"\n" +
+	"hasJobBase\x12\x1f\n" +
+	"\vhas_own_dir\x18\xe2\x04 \x01(\bR\thasOwnDir\x12$\n" +
+	"\rhas_succeeded\x18\xe3\x04 \x01(\bR\fhasSucceeded\x12\"\n" +
 	"\fearlier_runs\x18\x9a\x03 \x03(\tR\vearlierRuns\x12G\n" +
 	"\x0eearlier_output\x18\x9b\x03 \x01(\v2\x1f.firesteel.cluster.v1.JobOutputR\rearlierOutput\x12\x19\n" +
 	"\aretried\x18\x9c\x03 \x01(\bR\aretried\x12)\n" +

@@ -85,9 +85,12 @@ func TestDryRunNamesEveryStep(t *testing.T) {
 		}
 		return match[1]
 	}
-	s.expectMatch(s.Bob.Account, remedy("User bob has submitted --connect jobs"), "SENT part.csv\n")
+	s.expectMatch(s.Admin, remedy("User bob has submitted --connect jobs"), "send.py")
 	s.expectMatch(alice, remedy("Schedule alice/report now has"), "pathBase.*server")
 	remedy("Schedule ana/export, whose owner was removed, gets")
+
+	choice := s.expectMatch(s.Admin, "! "+dryRun, `Schedule alice/report has Spark's files .*? runs (.*?=job)\.`)
+	alice.Output(choice)
 
 	chown := s.expectMatch(s.Admin, remedy("Submitter alice is not a managed user"), `Run: (chown -R \S+ \S+/alice)`)
 	plan = s.expectMatch(s.Admin, dryRun, "(?s).*can be finished.*")
@@ -102,6 +105,7 @@ func TestDryRunNamesEveryStep(t *testing.T) {
 
 	s.Admin.Output("clusterctl schedule transfer ana/export bob")
 	for range 2 {
+		s.expectMatch(s.Bob.Account, "clusterctl submit --connect send.py", "SENT part.csv\n")
 		s.expectMatch(alice, "clusterctl schedule run report --follow", "SENT part.csv\n")
 		s.expectMatch(s.Bob.Account, "clusterctl schedule run export --follow", "SENT part.csv\n")
 	}

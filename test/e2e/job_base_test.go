@@ -21,9 +21,6 @@ spark.read.text("day.txt").write.mode(mode).text("output/sales")
 spark.read.text("day.txt").write.mode("append").saveAsTable("days")
 print("RESULT", mode, *sorted(row[0] for row in spark.table("days").collect()))
 print("FILES", *sorted(name for name in os.listdir() if not name.startswith(".") and name != "__pycache__"))
-if mode == "overwrite":
-    os.chdir("output")
-    spark.read.text("output/sales").count()
 `
 
 // streamingJob copies new input through a checkpoint and foreachBatch. Spark follows a link, and skips a hidden file.
@@ -42,7 +39,6 @@ func TestConnectJobHasOneBaseForRelativePaths(t *testing.T) {
 	l.ana.Output("rm -r etl/*; touch etl/requirements.txt")
 	l.ana.Write("etl/load.py", appendingJob)
 	const run, files = "; clusterctl schedule run --follow load", "FILES day.txt load.py output requirements.txt\n"
-	const failure = "Relative path has two locations"
 	l.expect("echo mon >day.txt; clusterctl schedule create load --cron '0 0 29 2 *' --project . --connect "+
 		"load.py"+run, "RESULT overwrite mon\n", files)
 	for _, next := range []struct{ day, table string }{{"tue", "mon tue"}, {"wed", "mon tue wed"}} {
@@ -58,15 +54,16 @@ func TestConnectJobHasOneBaseForRelativePaths(t *testing.T) {
 	l.expect("mkdir inbox; ln -s ../day.txt inbox/linked.txt"+stream, "STREAMED wed True\n")
 	l.expect("echo thu >inbox/new.txt"+stream, "STREAMED thu wed True\n")
 
-	l.expect("! clusterctl submit --project . --connect stream.py", "Checkpoint moved", "/@jobs/stream/checkpoint")
+	l.expect("cp stream.py renamed.py; ! clusterctl submit --project . --connect renamed.py", "Checkpoint moved",
+		"/@jobs/stream/checkpoint")
 	l.expect("echo inbox/late.txt >.gitignore; echo fri >inbox/late.txt; ! clusterctl submit --project . --connect "+
 		"--job-dir stream stream.py", "undecided data files", `include = ["/inbox/late.txt"]`)
 	l.ana.Write("etl/pyproject.toml", "[tool.firesteel]\ninclude = ['/inbox/late.txt']\n")
 	l.expect("true"+stream, "STREAMED fri thu wed True\n")
 
-	// A catalog's relative warehouse would move with the base, so the base stays.
+	// A catalog's relative warehouse would move with the base, and so would its tables.
 	l.expect("! clusterctl submit --project . --connect --conf spark.sql.catalog.lake.warehouse=lake load.py",
-		failure+`: Spark resolves "day.txt" in `)
+		"Relative warehouse in a job: with spark.sql.catalog.lake.warehouse=lake")
 }
 
 // editingNotebook makes a number of edits, and stops its session once a file exists.

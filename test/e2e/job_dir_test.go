@@ -82,8 +82,7 @@ func (l projectLaptop) expectDownload(log, want string) {
 
 func TestJobDirectory(t *testing.T) {
 	l := startProjectLaptop(t, reference.Config{})
-	const strayWarning = "/stray.txt. To retain such files"
-	log := l.expect("clusterctl submit --project . etl.py", "RESULT a-old-1\n", strayWarning)
+	log := l.expect("clusterctl submit --project . etl.py", "RESULT a-old-1\n")
 	if strings.Contains(log, "Local master") {
 		t.Errorf("a job with executors is warned of a local master:\n%s", log)
 	}
@@ -99,7 +98,7 @@ func TestJobDirectory(t *testing.T) {
 	// The upload precedes the server whose directory it goes to.
 	l.expect("printf 'n\\n3\\n4\\n' >../sales.csv; clusterctl storage cp ../sales.csv storage:~/default/")
 	log = l.expect("clusterctl submit --project . --connect --job-dir schedule-etl etl.py",
-		"RESULT a-old-1 b-new-2 b-new-3\n", strayWarning)
+		"RESULT a-old-1 b-new-2 b-new-3\n")
 	if strings.Contains(log, "Settings not applied") {
 		t.Errorf("the job directory is treated as a setting of the server:\n%s", log)
 	}

@@ -94,11 +94,14 @@ type driverNote struct {
 	Libraries homeLibraries
 	// UserJar is the application's file, which a restart needs; "" for none.
 	UserJar string
+	// ReadOnly has the paths that the driver's processes cannot change.
+	ReadOnly []string
 }
 
 // driverNote returns the results of the steps that every driver's note has.
 func (p *preparation) driverNote() driverNote {
-	return driverNote{SparkHome: p.sparkHome, Scratch: p.localDirs, View: p.view, UserJar: p.userJar}
+	return driverNote{SparkHome: p.sparkHome, Scratch: p.localDirs, View: p.view, UserJar: p.userJar,
+		ReadOnly: p.readOnly}
 }
 
 // restore gives an adopted driver the results of the steps that an earlier agent has run.
@@ -113,6 +116,7 @@ func (p *preparation) restore(note processNote) {
 	p.view = note.Driver.View
 	p.command.Environment = note.Driver.JobEnv
 	p.userJar = note.Driver.UserJar
+	p.readOnly = note.Driver.ReadOnly
 }
 
 // adopt returns the process that an earlier agent has started for an executor or driver, or nil.

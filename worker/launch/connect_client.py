@@ -1,6 +1,7 @@
 """Runs a Python script as a Spark Connect client. The gateway gives its sessions their settings and files."""
 
 import importlib
+import importlib.machinery
 import importlib.util
 import json
 import os
@@ -21,20 +22,41 @@ def import_pyspark() -> None:
     importlib.import_module("pyspark.sql.connect.session")
 
 
+def check_notebook_paths(source: bytes) -> None:
+    """Rejects a script in a fresh directory that relies on a file of the notebook directory, see job_paths.py."""
+    job_paths = sys.modules.get("firesteel_job_paths")
+    has_project = "FIRESTEEL_PROJECT" in os.environ  # it has never had that directory, and its modules are not read
+    if job_paths and job_paths.NOTEBOOKS and not has_project and os.path.isdir(job_paths.NOTEBOOKS):
+        for path in importlib.import_module("firesteel_script_paths").relied_on(source):
+            job_paths.check_notebook_path(path)
+
+
+def explain_missing_file(error: Exception) -> None:
+    """Names the remedy if a script has failed for a file that only the notebook directory has."""
+    job_paths = sys.modules.get("firesteel_job_paths")
+    if job_paths and isinstance(error, FileNotFoundError) and isinstance(error.filename, (str, os.PathLike)):
+        job_paths.check_notebook_path(os.path.abspath(error.filename))
+
+
 def run(script: str, name: str) -> None:
     """Runs a script under a name. Its traceback begins with its own frame, and the worker finds sys.exit's text."""
     module = types.ModuleType("__main__")
     module.__file__ = name
+    if name != script:  # multiprocessing then imports the script, instead of reading __file__
+        module.__spec__ = importlib.machinery.ModuleSpec(os.path.basename(script).removesuffix(".py"), None)
     sys.modules["__main__"] = module
     try:
         with open(script, "rb") as file:
-            code = compile(file.read(), script, "exec", dont_inherit=True)
+            source = file.read()
+        code = compile(source, script, "exec", dont_inherit=True)
+        check_notebook_paths(source)
         exec(code, module.__dict__)  # noqa: S102
     except SystemExit as end:
         if end.code is None or isinstance(end.code, int):
             raise
         sys.exit(f"SystemExit: {end.code}")
     except Exception as error:
+        explain_missing_file(error)
         frames = error.__traceback__
         while frames and frames.tb_frame.f_code.co_filename != script:
             frames = frames.tb_next
@@ -61,7 +83,7 @@ def main() -> None:
     sys.path[:0] = [os.path.dirname(plan["script"]), *modules]
     os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, [*modules, os.environ["PYTHONPATH"]]))  # for its children
     if plan["name"] != plan["script"]:
-        sys.path.append(os.path.dirname(plan["name"]))  # last, because it also has the scripts of other jobs
+        sys.path.append(os.path.dirname(plan["name"]))  # last, because notebooks have their files there
     sys.path.extend(plan.get("libraries", []))
     sys.argv = [plan["name"], *(plan["args"] or [])]
     run(plan["script"], plan["name"])

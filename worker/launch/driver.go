@@ -43,15 +43,17 @@ type DriverSpec struct {
 	UserDir string
 	// Scheduled is set for a run of a schedule.
 	Scheduled bool
-	// DefaultJobDir, HasJobDir, HasJobBase and ServerDir are as in clusterpb.LaunchDriver.
+	// DefaultJobDir, HasJobDir, HasJobBase, HasOwnDir and ServerDir are as in clusterpb.LaunchDriver.
 	DefaultJobDir string
 	HasJobDir     bool
 	HasJobBase    bool
+	HasOwnDir     bool
 	ServerDir     string
-	// EarlierRuns, EarlierOutput and Retried are as in clusterpb.LaunchDriver.
+	// EarlierRuns, EarlierOutput, Retried and HasSucceeded are as in clusterpb.LaunchDriver.
 	EarlierRuns   []string
 	EarlierOutput fsm.JobOutput
 	Retried       bool
+	HasSucceeded  bool
 	// OwnerSecret is the Spark secret of a managed user; empty for other owners.
 	OwnerSecret string
 	// OwnerNumber is the number of a managed user; 0 for other owners.
@@ -139,6 +141,8 @@ type DriverReport struct {
 	Unsignaled bool
 	// NeverStarted is set for RELAUNCHING if the run had no process. It applies to any driver.
 	NeverStarted bool
+	// Rejected is set for FAILED and ERROR if every other run would end in the same way, see rejection.go.
+	Rejected bool
 	// Output is zero until a driver whose later runs need its files has written any.
 	Output fsm.JobOutput
 	// The rest is as in fsm.NoteRun, while it is RUNNING.
@@ -156,7 +160,7 @@ func (r DriverReport) Proto() *clusterpb.DriverReport {
 		RunId: r.RunID, State: convert.ToProtoDriverState(r.State), Message: r.Message, WorkerFault: r.WorkerFault,
 		UserFault: r.UserFault, ServicePort: int32(r.ServerPort), Restarts: int32(r.Restarts),
 		Unsignaled: r.Unsignaled, NeverStarted: r.NeverStarted, InstallationFault: r.InstallationFault,
-		Transient: r.Transient, NotFound: r.NotFound, Started: r.Started,
+		Transient: r.Transient, NotFound: r.NotFound, Started: r.Started, Rejected: r.Rejected,
 		LibrariesChanged: r.LibrariesChanged, FailedStreams: int32(r.FailedStreams), StreamFailure: r.StreamFailure,
 		Output: convert.ToProtoJobOutput(r.Output),
 	}

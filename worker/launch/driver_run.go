@@ -32,7 +32,9 @@ type driverRun struct {
 	// problem is the limit or the missing permission that the last process has met, or else its exception; "" for
 	// none.
 	problem string
-	logs    driverLogs
+	// rejected is set if that exception comes from a check, see rejection.go.
+	rejected bool
+	logs     driverLogs
 	// outage is set if the process has exited before the application began, see setupOutage.
 	outage error
 	// signaled is set once the driver's process or its script has been sent SIGTERM, by any agent.
@@ -69,7 +71,7 @@ func (r *driverRun) run() DriverReport {
 	case err == nil && code == 0: // see exitCode
 		return DriverReport{State: fsm.DriverFinished, Unsignaled: true}
 	case err == nil && r.failedByItself(code):
-		return DriverReport{State: fsm.DriverFailed, Message: r.failure(code), Unsignaled: true}
+		return DriverReport{State: fsm.DriverFailed, Message: r.failure(code), Unsignaled: true, Rejected: r.rejected}
 	case errors.Is(cause, ErrLeaseExpired), errors.Is(err, process.ErrLeaseExpired):
 		return DriverReport{State: fsm.DriverRelaunching, Message: ErrLeaseExpired.Error(), NeverStarted: neverStarted}
 	case errors.Is(cause, errShutdown) && neverStarted:
@@ -88,14 +90,16 @@ func (r *driverRun) run() DriverReport {
 	f := classify(err, r.prep.runAs)
 	r.log.Error("driver not started", "error", err, "worker_fault", f.worker, "transient", f.transient)
 	return DriverReport{State: fsm.DriverError, Message: err.Error(), WorkerFault: f.worker, UserFault: f.user,
-		InstallationFault: f.installation, Transient: f.transient, NotFound: f.notFound, Restarts: r.restarts}
+		InstallationFault: f.installation, Transient: f.transient, NotFound: f.notFound, Restarts: r.restarts,
+		Rejected: errors.Is(err, errRejected)}
 }
 
 // failedByItself reports whether an exit code other than 0 ends the driver regardless of a later request to stop.
 // For a driver with a lease, SIGKILL may have come from the reaper at the end of the lease.
 func (r *driverRun) failedByItself(code int) bool {
 	byReaper := code == killedCode && r.spec.needsLease()
-	return !r.signaled && !byReaper && (!r.spec.Supervise || r.jobFailed(code))
+	isFinal := !r.spec.Supervise || r.jobFailed(code) || r.rejected
+	return !r.signaled && !byReaper && isFinal
 }
 
 // failure returns why the driver's last process has exited with a code other than 0.
@@ -237,7 +241,7 @@ func (r *driverRun) supervise(runOnce func() (code int, err error)) (code int, e
 		if code, err = runOnce(); err != nil || code == 0 || !r.spec.Supervise || r.ctx.Err() != nil {
 			return code, err
 		}
-		if r.jobFailed(code) || r.needsNewRun(code) {
+		if r.jobFailed(code) || r.rejected || r.needsNewRun(code) {
 			return code, nil
 		}
 		if time.Since(started) > goodRun {
@@ -286,6 +290,7 @@ func (r *driverRun) runProcess(line CommandLine) (code int, err error) {
 		keep:   true, // of the process before a restart
 		key:    DriverKey(r.spec.RunID), supervised: r.spec.needsLease(), extension: extension, driver: note,
 		temporary: r.prep.name, view: r.prep.view, nonHeap: r.prep.nonHeap(), logs: r.prep.logs,
+		readOnly: r.prep.readOnly,
 	}, r.log)
 	if err != nil {
 		return 0, markHostError(err)
@@ -343,6 +348,7 @@ func (r *driverRun) await(p *child, dir string) (code int) {
 	if failed {
 		r.problem = cmp.Or(r.problem, r.exception(p.ExitCode()))
 	}
+	r.rejected = failed && isRejection(r.problem)
 	r.dirUnused = r.dirUnused && r.outage != nil
 	return r.exitCode(p)
 }

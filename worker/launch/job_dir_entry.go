@@ -38,23 +38,18 @@ func enterJobDir(p *preparation) error {
 	if p.project != nil {
 		defer p.project.Close()
 	}
+	if dir.OfNotebooks {
+		return p.enterNotebookDir(dir)
+	}
 	source, script, err := p.sourceFor(dir, project)
 	if err != nil {
 		return err
 	}
-	entered, err := p.install(dir, source)
-	if err != nil {
-		return fmt.Errorf("files not installed in %s: %w", dir.Path, err)
-	}
-	p.jobDir = dir.Path
-	if dir.HasHome {
-		p.moveHome(dir.Path)
-	}
-	if err := errors.Join(p.workIn(dir.Dir, source), p.watchHome(dir)); err != nil {
+	if err := p.enter(dir, source); err != nil {
 		return err
 	}
-	if dir.IsOfServer() {
-		return p.shareWithOtherJobs(source, script, entered)
+	if p.kind == connectClient && !dir.Lasting && dir.Storage != "" {
+		p.notebooks = filepath.Join(dir.Storage, p.driver.spec.ServerDir)
 	}
 	if script != "" {
 		p.userJar = filepath.Join(dir.Path, script)
@@ -70,6 +65,18 @@ func enterJobDir(p *preparation) error {
 		return err
 	}
 	return discard(filepath.Join(p.dir, project))
+}
+
+// enter installs a source in a directory, and makes that the driver's.
+func (p *preparation) enter(dir jobDir, source jobdir.Source) error {
+	if err := p.install(dir, source); err != nil {
+		return fmt.Errorf("files not installed in %s: %w", dir.Path, err)
+	}
+	p.jobDir = dir.Path
+	if dir.HasHome {
+		p.moveHome(dir.Path)
+	}
+	return p.workIn(dir.Dir, source)
 }
 
 // readProject returns the files of a project, which may be "". It is unpacked if it came from a remote URL.
@@ -94,43 +101,28 @@ func (p *preparation) readProject(name string) (jobdir.Source, error) {
 // sourceFor returns a driver's project, which may be "", with its script, --files and --archives. script is the path of
 // the script in it, or "" for a jar. A schedule may have a newer script than its project has.
 func (p *preparation) sourceFor(dir jobDir, project string) (source jobdir.Source, script string, err error) {
-	unpacked := filepath.Join(p.dir, project)
 	if source, err = p.readProject(project); err != nil {
 		return source, "", err
 	}
 	if err := p.describeProject(&source, project); err != nil {
 		return source, "", err
 	}
-	others, err := os.ReadDir(p.dir)
+	uploads, err := p.listUploads(dir, project)
 	if err != nil {
 		return source, "", err
 	}
 	var added []string
-	aliases := p.archiveAliases()
-	for _, e := range others {
-		path := filepath.Join(p.dir, e.Name())
-		target, _ := os.Readlink(path)
-		ofWorker := strings.HasPrefix(e.Name(), ".firesteel") || e.Name() == uploadsDir || isLogName(e.Name()) ||
-			strings.HasPrefix(e.Name(), argumentsPrefix) || e.Name() == eventlog.WorkerDir || path == p.resourcesFile
-		// The work directory can be the account's home. The hidden archives of a project are those of its client.
-		isUpload := project == "" && slices.Contains(aliases, e.Name())
-		hiddenDir := strings.HasPrefix(e.Name(), ".") && e.IsDir() && !isUpload
-		ofProject := path == unpacked || path == p.userJar || path == dir.Path || isBelow(target, dir.Path)
-		if ofWorker || hiddenDir || ofProject {
-			continue
-		}
+	for _, name := range uploads {
+		path := filepath.Join(p.dir, name)
 		// Only the driver runs a packed environment, whose copy would delay each start.
-		isPacked := e.IsDir() && isEnvironment(path)
-		if isPacked && dir.IsOfServer() {
-			continue
-		} else if isPacked && !dir.Lasting {
-			source.AddLink(e.Name(), path)
+		if isEnvironment(path) && !dir.Lasting {
+			source.AddLink(name, path)
 			continue
 		}
-		if err := source.Add(e.Name(), path); err != nil {
+		if err := source.Add(name, path); err != nil {
 			return source, "", err
 		}
-		added = append(added, e.Name())
+		added = append(added, name)
 	}
 	if err := p.addToHome(source, added); err != nil {
 		return source, "", err
@@ -144,8 +136,29 @@ func (p *preparation) sourceFor(dir jobDir, project string) (source jobdir.Sourc
 	} else if source.Has(script) {
 		script = filepath.Join(outsideScriptDir, script)
 	}
-	err = source.AddScript(script, p.userJar)
+	err = source.Add(script, p.userJar)
 	return source, script, err
+}
+
+// listUploads returns the names of a driver's --files and --archives in its work directory.
+func (p *preparation) listUploads(dir jobDir, project string) (names []string, err error) {
+	entries, err := os.ReadDir(p.dir)
+	unpacked := filepath.Join(p.dir, project)
+	aliases := p.archiveAliases()
+	for _, e := range entries {
+		path := filepath.Join(p.dir, e.Name())
+		target, _ := os.Readlink(path)
+		ofWorker := strings.HasPrefix(e.Name(), ".firesteel") || e.Name() == uploadsDir || isLogName(e.Name()) ||
+			strings.HasPrefix(e.Name(), argumentsPrefix) || e.Name() == eventlog.WorkerDir || path == p.resourcesFile
+		// The work directory can be the account's home. The hidden archives of a project are those of its client.
+		isUpload := project == "" && slices.Contains(aliases, e.Name())
+		hiddenDir := strings.HasPrefix(e.Name(), ".") && e.IsDir() && !isUpload
+		ofProject := path == unpacked || path == p.userJar || path == dir.Path || isBelow(target, dir.Path)
+		if !ofWorker && !hiddenDir && !ofProject {
+			names = append(names, e.Name())
+		}
+	}
+	return names, err
 }
 
 // addApplicationJar lets a JVM find its jar in its working directory, as on stock Spark. A lasting directory gets a
@@ -182,12 +195,12 @@ func (p *preparation) workIn(dir jobdir.Dir, source jobdir.Source) error {
 	if p.builder().systemProperty("user.dir") == "" {
 		p.command.SetOption("user.dir", dir.Path)
 	}
-	python := filepath.Join(p.dir, storagePythonDir)
-	err := errors.Join(p.customizePython(), os.WriteFile(filepath.Join(python, "directory"), []byte(dir.Path), 0o600))
-	if err != nil || !dir.Lasting {
+	err := errors.Join(p.customizePython(), p.writePythonFile("directory", []byte(dir.Path)),
+		p.writePythonFile(jobPathsFile, jobPathsModule))
+	if err != nil || !dir.Lasting || dir.OfNotebooks {
 		return err
 	}
-	return os.WriteFile(filepath.Join(python, "marker"), []byte(dir.Marker(source)), 0o600)
+	return p.writePythonFile("marker", []byte(dir.Marker(source)))
 }
 
 // startIn makes a driver that is not a Python script run in its job directory, since java.io and R ignore user.dir.
@@ -202,12 +215,12 @@ func (p *preparation) startIn(line CommandLine) CommandLine {
 // announceJobDir tells the executors where the job directory is. Those of a Spark Connect server get a
 // file beside the project's archive, which session_python.sh reads.
 func (p *preparation) announceJobDir(project string, dir jobdir.Dir, source jobdir.Source) error {
-	marker, strayList := dir.Marker(source), dir.StrayList(p.driver.spec.RunID)
+	marker := dir.Marker(source)
 	if p.kind != connectClient {
 		p.command.Set(forExecutors+projectMarkerVariable, marker)
-		p.command.Set(forExecutors+strayListVariable, strayList)
 		return nil
 	}
 	p.markerFile = filepath.Join(p.dir, storagePythonDir, project+".marker")
-	return os.WriteFile(p.markerFile, []byte(marker+"\n"+strayList+"\n"), 0o600)
+	// The executors of 0.10.0 need a second line.
+	return os.WriteFile(p.markerFile, []byte(marker+"\n\n"), 0o600)
 }

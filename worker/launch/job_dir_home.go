@@ -83,18 +83,6 @@ func (p *preparation) hostHome() string {
 	return p.commandConfig().forHome(p.sparkHome).inherited().Get("HOME")
 }
 
-// watchHome makes sitecustomize.py warn of the files that a script saves in its account's own home. The record has
-// that directory, followed by those in it that do not count.
-func (p *preparation) watchHome(d jobDir) error {
-	home := filepath.Clean(p.hostHome())
-	if d.HasHome || !filepath.IsAbs(home) || home == "/" {
-		return nil
-	}
-	dirs := slices.Concat([]string{home, d.Storage, p.cfg.WorkDir, p.builder().getenv(temporaryVariable)}, p.localDirs,
-		jobdir.Caches(home))
-	return os.WriteFile(filepath.Join(p.dir, storagePythonDir, "home"), []byte(strings.Join(dirs, "\n")), 0o600)
-}
-
 // removeCaches keeps the caches in a job's home out of the storage. It has the driver's permissions.
 func (p *preparation) removeCaches(dir jobDir) {
 	removed, err := dir.RemoveCaches()

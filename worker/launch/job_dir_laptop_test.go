@@ -171,7 +171,7 @@ var (
 			ends: [3]fsm.DriverState{fsm.DriverRunning, fsm.DriverFailed, fsm.DriverFinished}},
 		{name: "connect", schedule: true, connect: true, ends: allFinish},
 		{name: "lone script", schedule: true, lone: true, ends: allFinish},
-		{name: "lone client", connect: true, lone: true,
+		{name: "lone client", schedule: true, connect: true, lone: true,
 			ends: [3]fsm.DriverState{fsm.DriverRunning, fsm.DriverFailed, fsm.DriverFinished}},
 		{name: "lone script on two hosts", schedule: true, connect: true, lone: true, hosts: "aba", mayFail: true,
 			ends: allFinish},
@@ -216,7 +216,8 @@ func (c *scriptCluster) spec(run int, packed packedProject) DriverSpec {
 	}
 	spec := clientOf(c.t, "", "", properties)
 	spec.Resource, spec.UserDir = "file:"+packed.script, "users/ana"
-	spec.HasJobDir, spec.HasJobBase, spec.ServerDir = true, true, serverDir
+	spec.HasJobDir, spec.HasJobBase, spec.ServerDir = true, true, notebookDir
+	spec.HasOwnDir = true
 	if !c.connect {
 		spec.Client, spec.ServerDir = nil, ""
 		driverspec.CommandOf(&spec.Command).Delete(appconf.ConnectClientKey)

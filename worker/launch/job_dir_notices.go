@@ -1,14 +1,10 @@
 package launch
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -23,8 +19,8 @@ import (
 func (p *preparation) startNotice(d jobDir, source jobdir.Source, e jobdir.Entered) string {
 	kind := "fresh"
 	switch {
-	case d.IsOfServer():
-		kind = "shared with the server's notebooks and jobs"
+	case d.OfNotebooks:
+		kind = "shared with notebooks; their tables are read-only to Python"
 	case d.Lasting && e.Created:
 		kind = "lasting, first use"
 	case d.Lasting:
@@ -34,7 +30,7 @@ func (p *preparation) startNotice(d jobDir, source jobdir.Source, e jobdir.Enter
 	}
 	lines := []string{fmt.Sprintf("Job directory: %s (%s)", d.Path, kind),
 		"It also has hidden entries of Firesteel, such as " + storage.JobState + ".",
-		"A relative path in a UDF is in its executor's work directory instead, which cleanup deletes.",
+		"A UDF creates files with relative paths in its executor's work directory instead, which cleanup deletes.",
 		p.homeNotice(d)}
 	hasProject := p.command.Get(appconf.PythonProjectKey) != ""
 	if !hasProject { // only a project has the times of its files
@@ -96,7 +92,7 @@ func (p *preparation) logOutput(d jobDir) error {
 		dest = p.driver.spec.RunID + "/"
 	}
 	switch {
-	case d.IsOfServer(): // a copy of all of it would include the tables
+	case d.OfNotebooks: // a copy of all of it would include the tables
 		line("INFO", "The job's files are retained in %s. To list them, run: clusterctl storage ls %s", d.Path, source)
 	case d.Storage == "":
 		line("WARN", "Output not retained: cleanup will delete the job's files in %s on %s, because the worker has "+
@@ -109,31 +105,6 @@ func (p *preparation) logOutput(d jobDir) error {
 			d.Path, source, dest)
 	}
 	return err
-}
-
-// maxStrayList is how many bytes of a jobdir.Dir.StrayList are read.
-const maxStrayList = 64 << 10
-
-// warnOfStrayWrites logs what the tasks of a completed driver have written to their executors' work
-// directories, and removes that list.
-func (p *preparation) warnOfStrayWrites(ctx context.Context, d jobDir) error {
-	list, err := inJobDir(ctx, p, d, func() ([]byte, error) {
-		f, _, err := openRegular(d.StrayList(p.driver.spec.RunID), os.O_RDONLY)
-		if err != nil {
-			return nil, err
-		}
-		list, err := io.ReadAll(io.LimitReader(f, maxStrayList))
-		return list, errors.Join(err, f.Close(), os.Remove(f.Name()))
-	})
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	} else if err != nil || len(list) == 0 {
-		return err
-	}
-	paths := slices.Compact(slices.Sorted(strings.SplitSeq(strings.TrimSpace(string(list)), "\n")))
-	return p.appendLog("WARN", "Output not retained: tasks have written to their executors' work directories, which "+
-		"cleanup deletes: "+firstNames(paths)+". To retain such files, write them below __file__ or "+projectVariable+
-		"; see docs/user-guide/job-files.md.")
 }
 
 // appendLog appends a line in Spark's format to the stderr log of a completed driver.

@@ -70,7 +70,7 @@ var observations = []observation{
         Path(partition, MARKER).write_text("done")
     return [(d, sorted(os.listdir(d))) for d in new]`},
 	{name: "home", code: `return append(Path("~/reports/q4.csv").expanduser())`,
-		excuse: `not retained with the job's files: .*/reports/q4\.csv`, withoutInput: true},
+		excuse: `~ .* stay on that host`, withoutInput: true},
 	{name: "cache", code: `return append(Path("~/.cache/model/weights").expanduser())`,
 		excuse: `Caches deleted: ~/\.cache|~ .* stay on that host`},
 }

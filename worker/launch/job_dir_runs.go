@@ -190,11 +190,7 @@ func (p *preparation) watchOutput() (stop func()) {
 
 // findOutput tells the masters if a directory has output, and reports whether it has.
 func (p *preparation) findOutput(ctx context.Context, dir jobDir) bool {
-	search := dir.HasOutput
-	if dir.IsOfServer() { // it also has the files of notebooks and other jobs
-		search = func() (bool, error) { return p.hasClaimedFiles(), nil }
-	}
-	hasOutput, err := inJobDir(ctx, p, dir, search)
+	hasOutput, err := inJobDir(ctx, p, dir, dir.HasOutput)
 	if err != nil && ctx.Err() == nil {
 		p.log.Warn("job directory not searched for output", "dir", dir.Path, "error", err)
 	}

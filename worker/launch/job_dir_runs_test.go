@@ -193,28 +193,6 @@ func TestExecutorsOwnCopyOfAProjectGetsItsAttributes(t *testing.T) {
 	}
 }
 
-func TestScriptIsWarnedOfFilesInTheHomeOfItsHost(t *testing.T) {
-	t.Parallel()
-	home := t.TempDir()
-	p := projectDriver(t, filepath.Join(home, "storage"), `import os
-for name in ("out/kept", "~/.cache/pip/a", "~/q4.csv"):
-    path = os.path.expanduser(name)
-    os.makedirs(os.path.dirname(path), exist_ok=True)
-    open(path, "w").close()`)
-	p.cfg.Env = map[string]string{"HOME": home}
-	scope.Must(t, errors.Join(os.Mkdir(p.cfg.StorageDir, 0o755), enterJobDir(p)))
-	script := scriptOf(t, p)
-	script.Env = append(script.Env, "HOME="+home)
-	if out, err := script.CombinedOutput(); err != nil || len(out) > 0 {
-		t.Errorf("output = %s (%v), want none, because a parent process may save it", out, err)
-	}
-	log := workertest.ReadFile(t, filepath.Join(p.dir, "stderr"))
-	if strings.Count(log, "Output not retained") != 1 || !strings.Contains(log, home+"/q4.csv stays on") {
-		t.Errorf("log = %s, want one warning, of q4.csv", log)
-	}
-}
-
-// The masters relaunch a driver whose worker was lost before it could report the exit.
 func TestRelaunchAfterAnUnreportedSuccessFindsItsInputConsumed(t *testing.T) {
 	t.Parallel()
 	const script = `import glob, os

@@ -57,7 +57,7 @@ var launchFaults = map[string][]fault{
 	"logEvents":              {fullDisk},
 	"prepareServer":          {fullDisk},
 	"prepareClient":          {fullDisk, withFile(unavailable, (*oracleCluster).publish, inList("spark.files"))},
-	"watchRelativePaths":     {fullDisk},
+	"guardNotebookFiles":     {fullDisk},
 	"setLocalHost":           nil,
 	"keepArgumentText":       {fullDisk},
 	"addStorage":             {unmounted, fullDisk},

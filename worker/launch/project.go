@@ -9,9 +9,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/firesteel/firesteel/internal/job/fileattrs"
+	"github.com/firesteel/firesteel/lib/toolfiles"
 	"github.com/firesteel/firesteel/worker/python/jobdir"
 	"github.com/firesteel/firesteel/worker/sandbox/mountcall"
 )
@@ -24,8 +26,6 @@ const (
 	projectPathVariable = "FIRESTEEL_PROJECT_PATH"
 	// projectMarkerVariable has the result of jobdir.Dir.Marker.
 	projectMarkerVariable = "FIRESTEEL_PROJECT_MARKER"
-	// strayListVariable has the result of jobdir.Dir.StrayList, for sitecustomize.py.
-	strayListVariable = "FIRESTEEL_PROJECT_STRAY_LIST"
 )
 
 // maxAttributesBytes bounds a fileattrs.Record.
@@ -85,11 +85,40 @@ func (p *preparation) describeProject(source *jobdir.Source, name string) error 
 		if err := cmp.Or(err, f.Close()); err != nil {
 			return fmt.Errorf("invalid file times in spark.archives; submit the project again with --project: %w", err)
 		}
-		if record.Project == name {
-			source.Describe(record)
+		if record.Project != name {
+			continue
 		}
+		if err := p.checkLeftBehind(record); err != nil {
+			return err
+		}
+		source.Describe(record)
 	}
 	return nil
+}
+
+// checkLeftBehind rejects a job whose client has left data files behind without asking its user, because it relies on a
+// check while the job runs. A schedule that has succeeded, or a supervised driver that has run, needs none of them.
+func (p *preparation) checkLeftBehind(record fileattrs.Record) error {
+	spec := p.driver.spec
+	isRelaunch := spec.Supervise && len(spec.EarlierRuns) > 0
+	if spec.HasSucceeded || isRelaunch {
+		return nil
+	}
+	var undecided []string
+	for _, group := range record.LeftBehind {
+		for name := range group.Files {
+			_, notUploaded := os.Lstat(filepath.Join(p.dir, name))
+			if toolfiles.IsData(name) && notUploaded != nil {
+				undecided = append(undecided, name)
+			}
+		}
+	}
+	if len(undecided) == 0 {
+		return nil
+	}
+	slices.Sort(undecided)
+	return fmt.Errorf("%w: undecided data files: the project was sent without %s; upgrade clusterctl, which can "+
+		"include or exclude them, and send it again", errRejected, firstNames(undecided))
 }
 
 // discard removes an unpacked archive. It renames it first, because a repeated preparation would take a

@@ -49,11 +49,11 @@ if [ -n "$fs_project" ]; then
   # Spark starts the processes of streaming queries on the server outside of the session's directory.
   export FIRESTEEL_PROJECT="$PWD/$fs_project"
   [ -d "$FIRESTEEL_PROJECT" ] || FIRESTEEL_PROJECT=$fs_server_files/$fs_project
-  # The session of a job has two paths in its job directory, see announceJobDir in project.go.
-  if [ -f "$FIRESTEEL_PROJECT.marker" ] && { read -r fs_marker && read -r fs_strays; } <"$FIRESTEEL_PROJECT.marker"; then
+  # The session of a job has a path in its job directory, see announceJobDir in job_dir_entry.go.
+  if [ -f "$FIRESTEEL_PROJECT.marker" ] && read -r fs_marker <"$FIRESTEEL_PROJECT.marker"; then
+    export FIRESTEEL_PROJECT_ARCHIVE="$fs_project"
     if [ -e "$fs_marker" ]; then
       FIRESTEEL_PROJECT=${fs_marker%/*/*}
-      export FIRESTEEL_PROJECT_STRAY_LIST="$fs_strays"
       # A generated account has its home in the executor's work directory, see joinHome in job_dir_home.go.
       if [ "$HOME" = "${fs_dir%/*}" ] && [ -d "$FIRESTEEL_PROJECT/.home" ]; then
         export XDG_CACHE_HOME="${XDG_CACHE_HOME:-$HOME/.cache}"

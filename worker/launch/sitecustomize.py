@@ -8,16 +8,10 @@ import os
 import sys
 import types
 import zipimport
-from collections.abc import Callable
-from typing import Any
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 # The version that each of Spark's archives had when this process first opened it.
 ARCHIVES: "dict[str, object]" = {}
-# The size in bytes at which tasks stop adding to the list of stray writes.
-MAX_STRAY_LIST = 4096
-# How many files in a host's home directory a process warns of.
-MAX_HOME_WARNINGS = 10
 # The beginning of the name of a directory with the attributes of a project's files.
 ATTRIBUTES = ".firesteel-attributes-"
 
@@ -81,73 +75,11 @@ def apply_attributes(archive: str, project: str) -> None:
     store(applied, b"")
 
 
-def list_stray_writes() -> None:
-    """Lists what the tasks of a job write to the executor's work directory, so that the driver's log warns of it.
-
-    Tasks stay in that directory, as on stock Spark: it has the files of addFile and --archives, and scratch files with
-    fixed names would collide in a directory that all executors share.
-    """
-    stray_list = os.environ.pop("FIRESTEEL_PROJECT_STRAY_LIST", "")  # a child process may start in another directory
-    if not stray_list:
-        return
-    work_dir = os.path.join(os.getcwd(), "")
-    listed: set[str] = set()
-    is_full = False
-
-    def record(path: str) -> None:
-        nonlocal is_full
-        if is_full or not path.startswith(work_dir):
-            return
-        name = path[len(work_dir) :].partition("/")[0]
-        is_cache = name.startswith(".") or "__pycache__" in path  # the directory can be the account's home
-        if is_cache or name in listed or stray_list.startswith(f"{work_dir}{name}/"):
-            return
-        listed.add(name)
-        with open(stray_list, "ab") as file:
-            is_full = file.tell() >= MAX_STRAY_LIST
-            if not is_full:
-                file.write(os.fsencode(f"{os.uname().nodename}:{work_dir}{name}\n"))
-
-    observe_writes(record)
-
-
-def warn_of_writes_to_home() -> None:
-    """Names the first files that a job's script saves in a home directory of the host. See job_dir_home.go."""
-    record = os.path.join(HERE, "home")
-    if not os.path.exists(record):
-        return
-    with open(record, "rb") as file:
-        home, *others = (os.path.join(path, "") for path in os.fsdecode(file.read()).split("\n") if path)
-    excepted = tuple(path for path in others if path.startswith(home))
-    named: set[str] = set()
-
-    def warn(path: str) -> None:
-        is_saved = path.startswith(home) and not f"{path}/".startswith(excepted) and "__pycache__" not in path
-        if is_saved and path not in named and len(named) < MAX_HOME_WARNINGS and not os.path.isdir(path):
-            named.add(path)
-            host = os.uname().nodename
-            line = f"Firesteel: Output not retained with the job's files: {path} stays on {host}.\n"
-            # The script may capture its standard error, or that of a child process.
-            with open(os.path.join(os.path.dirname(HERE), "stderr"), "ab") as log:
-                log.write(os.fsencode(line))
-
-    observe_writes(warn)
-
-
-def observe_writes(observer: "Callable[[str], None]") -> None:
-    """Calls a function with the absolute path of each file that Python opens for writing, and of each new directory."""
-
-    def audit(event: str, args: "tuple[Any, ...]") -> None:
-        if event not in {"open", "os.mkdir"}:
-            return
-        writes = event == "os.mkdir" or args[2] & (os.O_WRONLY | os.O_RDWR)
-        try:
-            if writes:
-                observer(os.path.abspath(os.fsdecode(args[0])))
-        except (OSError, TypeError, ValueError):
-            pass  # a host without the job directory, a file descriptor or a closed log; the caller would fail
-
-    sys.addaudithook(audit)
+def link_project_files() -> None:
+    """Gives the tasks of a job the project's files. Spark has unpacked the project in their working directory."""
+    archive = os.environ.get("FIRESTEEL_PROJECT_ARCHIVE", "")
+    if archive and os.path.isdir(archive):
+        importlib.import_module("firesteel_task_files").link(archive, os.environ["FIRESTEEL_PROJECT"])
 
 
 class SparkArchive(zipimport.zipimporter):
@@ -227,11 +159,10 @@ def record_search_path() -> None:
         store(record, os.fsencode("\n".join(entries)))
 
 
-def import_client_modules() -> None:
-    """Imports the modules that only a Spark Connect client has, see relative_paths.go and server_dir.go."""
-    for name in ("firesteel_relative_paths", "firesteel_file_claims"):
-        if os.path.exists(os.path.join(HERE, name + ".py")):
-            importlib.import_module(name)
+def check_job_paths() -> None:
+    """Imports the module that only the processes of a job's script have."""
+    if os.path.exists(os.path.join(HERE, "firesteel_job_paths.py")):
+        importlib.import_module("firesteel_job_paths")
 
 
 def run_hidden_module() -> None:
@@ -244,11 +175,9 @@ def run_hidden_module() -> None:
 
 hold_job_directory()
 restore_attributes()
-list_stray_writes()
-warn_of_writes_to_home()
 enter_storage()
 cache_spark_modules()
 record_search_path()
-import_client_modules()
-importlib.import_module("firesteel_left_behind")
+link_project_files()
+check_job_paths()
 run_hidden_module()

@@ -43,6 +43,7 @@ type launchRequest struct {
 
 	temporary string         // the name of the process whose temporary directory it uses; "" for none
 	view      *hostview.View // nil for the host's; requires temporary
+	readOnly  []string       // paths that it cannot change
 
 	// With a key, the supervisor starts the process if there is one. Without a key it exits with the agent.
 	key        string // see ExecutorKey
@@ -122,7 +123,7 @@ func (c *Config) startLimited(
 
 // spawn starts the process of a request, through the supervisor if it has a key.
 func (c *Config) spawn(r launchRequest, files *logs.Files, m *memoryLimit, cmd *exec.Cmd) (process.Handle, error) {
-	namespace, err := c.openTemporary(r)
+	namespace, err := c.openNamespace(r)
 	if err != nil {
 		return nil, err
 	}

@@ -64,7 +64,6 @@ func (p *preparation) offerStreamRecords() {
 		return
 	}
 	p.command.SetOption(storage.StreamsProperty, filepath.Join(root, spec.UserDir, storage.Streams))
-	p.command.SetOption(storage.ScriptProperty, spec.Program)
 }
 
 // addStorage lets the masters move a Spark Connect server to its user's directory, see ServerStorage.java.
@@ -101,8 +100,13 @@ func prepareConnectExecutor(p *preparation) error {
 func (p *preparation) customizePython() error {
 	python := filepath.Join(p.dir, storagePythonDir)
 	p.command.SetEnv("PYTHONPATH", strings.TrimSuffix(python+":"+p.builder().getenv("PYTHONPATH"), ":"))
-	return cmp.Or(os.MkdirAll(python, 0o700), writeLeftBehindPackage(python),
-		os.WriteFile(filepath.Join(python, "sitecustomize.py"), siteCustomize, 0o600))
+	return cmp.Or(os.MkdirAll(python, 0o700), p.writePythonFile(taskFilesFile, taskFilesModule),
+		p.writePythonFile("sitecustomize.py", siteCustomize))
+}
+
+// writePythonFile writes a file beside siteCustomize.
+func (p *preparation) writePythonFile(name string, content []byte) error {
+	return os.WriteFile(filepath.Join(p.dir, storagePythonDir, name), content, 0o600)
 }
 
 // storageRoot prepares and returns the shared storage directory, else the local one, else "". Only missing

@@ -78,11 +78,11 @@ const (
 	HistoryMemoryKey = "spark.firesteel.history.memory"
 	// IdempotencyKey makes the repetition of a submission harmless.
 	IdempotencyKey = "spark.firesteel.idempotencyKey"
-	// JobDirKey has the name of the lasting directory in which a driver runs, or driverspec.FreshJobDir.
+	// JobDirKey has the name of the lasting directory in which a driver runs, driverspec.FreshJobDir or
+	// driverspec.NotebookJobDir.
 	JobDirKey = "spark.firesteel.jobDir"
 	LabelsKey = "spark.firesteel.labels"
-	// PathBaseKey says where Spark resolves the relative paths of a Connect job that has a job directory. An upgrade
-	// writes driverspec.ServerBase into the schedules that have their files there.
+	// PathBaseKey has driverspec.ServerBase or driverspec.JobBase. The conversion of data before 0.10.0 writes it.
 	PathBaseKey = "spark.firesteel.pathBase"
 	PriorityKey = "spark.firesteel.priority"
 	// PythonProjectKey has the name under which the archive of a project is unpacked.

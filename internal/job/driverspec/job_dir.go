@@ -2,6 +2,7 @@ package driverspec
 
 import (
 	"errors"
+	"fmt"
 	"regexp"
 
 	"github.com/firesteel/firesteel/internal/config/appconf"
@@ -10,22 +11,44 @@ import (
 const (
 	// FreshJobDir selects a new directory for each run.
 	FreshJobDir = "fresh"
-	// JobBase, the default, selects the job directory, and ServerBase the directory of the server.
-	JobBase    = "job"
+	// NotebookJobDir selects the directory of the job's Spark Connect server, in which its owner's notebooks have their
+	// files. No lasting directory can have this name.
+	NotebookJobDir = "@notebook"
+	// ServerBase marks a job that has Spark's files in the directory of its server, and those of its script in another.
+	// Spark then rejects its relative paths. JobBase removes the mark.
 	ServerBase = "server"
+	JobBase    = "job"
 	// NoProject takes the place of the project's name in storage.BaseProjectProperty.
 	NoProject = "firesteel-job"
 )
 
 var jobDirName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$`)
 
+// ErrNotebookUploads means that a job with NotebookJobDir has files that would have to be installed there.
+var ErrNotebookUploads = errors.New("a job in the notebook directory cannot have --project, --files or --archives " +
+	"with data; upload its files with clusterctl storage cp, and send its modules with --py-files")
+
 // ScheduleJobDir returns the name of a schedule's default lasting directory.
 func ScheduleJobDir(schedule string) string { return "schedule-" + schedule }
 
-func checkJobDir(name string) error {
+func (r *Request) checkJobDir(name string) error {
+	if name == NotebookJobDir {
+		return checkNotebookDir(r.Properties)
+	}
 	if !jobDirName.MatchString(name) {
-		return errors.New("--job-dir must be a name of 1 to 100 letters, digits, '.', '_' or '-' that begins with " +
-			"a letter or a digit")
+		return fmt.Errorf("--job-dir must be %s, or a name of 1 to 100 letters, digits, '.', '_' or '-' that begins "+
+			"with a letter or a digit", NotebookJobDir)
+	}
+	return nil
+}
+
+// checkNotebookDir leaves archives to the worker, which accepts a packed environment.
+func checkNotebookDir(properties map[string]string) error {
+	if properties[appconf.ConnectClientKey] == "" {
+		return fmt.Errorf("--job-dir %s requires --connect", NotebookJobDir)
+	}
+	if properties[appconf.PythonProjectKey] != "" || properties[appconf.FilesKey] != "" {
+		return ErrNotebookUploads
 	}
 	return nil
 }
@@ -37,14 +60,13 @@ func checkPathBase(base string) error {
 	return nil
 }
 
-// RunsInServerDir reports whether the script of a submission runs in the directory of its Spark Connect server.
-func RunsInServerDir(properties map[string]string) bool {
+// HadNotebookDir reports whether a submission gets the notebook directory by default before fsm.OwnDirsFormat.
+func HadNotebookDir(properties map[string]string) bool {
 	return properties[appconf.ConnectClientKey] != "" && properties[appconf.PythonProjectKey] == "" &&
 		properties[appconf.JobDirKey] == ""
 }
 
-// HasServerBase reports whether Spark resolves the relative paths of a submission in the directory of its server.
+// HasServerBase reports whether a submission has the mark ServerBase.
 func HasServerBase(properties map[string]string) bool {
-	isPinned := properties[appconf.ConnectClientKey] != "" && properties[appconf.PathBaseKey] == ServerBase
-	return isPinned || RunsInServerDir(properties)
+	return properties[appconf.ConnectClientKey] != "" && properties[appconf.PathBaseKey] == ServerBase
 }

@@ -85,8 +85,8 @@ func (r *Request) Check() error {
 		check func(string) error
 	}{
 		{appconf.DriverSuperviseKey, isBoolean}, {appconf.DriverCoresKey, isNumber}, {appconf.CoresMaxKey, isNumber},
-		{appconf.DriverMemoryKey, isMemory}, {appconf.ExecutorMemoryKey, isMemory}, {appconf.JobDirKey, checkJobDir},
-		{appconf.PathBaseKey, checkPathBase},
+		{appconf.DriverMemoryKey, isMemory}, {appconf.ExecutorMemoryKey, isMemory},
+		{appconf.JobDirKey, r.checkJobDir}, {appconf.PathBaseKey, checkPathBase},
 	}
 	for _, c := range checks {
 		if v, ok := r.Properties[c.key]; ok {

@@ -36,23 +36,15 @@ type Record struct {
 	Uploads map[string]Attributes `json:"uploads,omitempty"`
 	// Links are the symbolic links for which the archive has copies.
 	Links []string `json:"links,omitempty"`
-	// LeftBehind has the data files that the archive lacks. A job that uses one fails.
+	// LeftBehind has the files that a client of 0.10.0 has not sent, without asking its user. Delete it when those
+	// clients are no longer supported.
 	LeftBehind []LeftBehind `json:"leftBehind,omitempty"`
 }
 
-// LeftBehind is a group of files with similar names that have stayed on the user's host.
+// LeftBehind is a group of files that have stayed on the user's host.
 type LeftBehind struct {
 	// Files has them by their paths in the project.
-	Files map[string]Unsent `json:"files"`
-	// ReplacedBy has globs that match no file of the archive. If one matches in a job directory, the files were
-	// output, of which the job has its own version.
-	ReplacedBy []string `json:"replacedBy,omitempty"`
-}
-
-// Unsent is what a listing shows of such a file.
-type Unsent struct {
-	Size     int64 `json:"size"`
-	Modified int64 `json:"modified"`
+	Files map[string]struct{} `json:"files"`
 }
 
 // Attributes are those of one file or directory.

@@ -47,6 +47,7 @@ public final class CatalogDatabase {
 
   static final String DERBY_DRIVER = "org.apache.derby.jdbc.EmbeddedDriver";
   private static final String URL = "jdbc:derby:";
+  private static final String SETTINGS = "service.properties";
   private static final String SHUT_DOWN = "08006";
   private static final String NOT_BOOTED = "XJ004";
   private static final String BOOTED_ELSEWHERE = "XSDB6";
@@ -138,7 +139,7 @@ public final class CatalogDatabase {
     }
     copy.restoreIfRequested();
     setAsideIfIncomplete(path);
-    if (!Files.exists(path) && Boolean.parseBoolean(attributes.getProperty("create"))) {
+    if (!exists(path) && Boolean.parseBoolean(attributes.getProperty("create"))) {
       create(login);
     }
     return true;
@@ -255,9 +256,15 @@ public final class CatalogDatabase {
     }
   }
 
+  /** Reports whether a path has files. A worker creates an empty directory in order to protect it from a job. */
+  static boolean exists(Path db) {
+    String[] names = db.toFile().list();
+    return names == null ? Files.exists(db) : names.length > 0;
+  }
+
   /** Moves a database whose creator was killed. Derby neither opens nor replaces it. */
   private static void setAsideIfIncomplete(Path db) throws IOException {
-    if (Files.isDirectory(db) && Files.notExists(db.resolve("service.properties"))
+    if (Files.isDirectory(db) && exists(db) && Files.notExists(db.resolve(SETTINGS))
         && Files.notExists(db.resolve("service.propertiesold"))) {
       Files.move(db, db.resolveSibling(db.getFileName() + ".incomplete-" + System.currentTimeMillis()));
     }
@@ -279,8 +286,25 @@ public final class CatalogDatabase {
     shutDown(draft, login);
     GroupFiles.shareTree(draft);
     onCreation.run();
-    Files.move(draft, path, ATOMIC_MOVE);
+    if (Files.isDirectory(path)) {
+      fillFrom(draft);
+    } else {
+      Files.move(draft, path, ATOMIC_MOVE);
+    }
     sync(path.getParent());
+  }
+
+  /** Moves a database into the empty directory, whose replacement would end its protection. SETTINGS completes it. */
+  private void fillFrom(Path draft) throws IOException {
+    for (String name : draft.toFile().list()) {
+      if (!name.equals(SETTINGS)) {
+        Files.move(draft.resolve(name), path.resolve(name), ATOMIC_MOVE);
+      }
+    }
+    sync(path);
+    Files.move(draft.resolve(SETTINGS), path.resolve(SETTINGS), ATOMIC_MOVE);
+    sync(path);
+    Files.delete(draft);
   }
 
   /** Returns only if the database is not booted in this JVM any more. */

@@ -83,7 +83,7 @@ final class PrivateCatalog {
 
   /** Reports whether an embedded catalog exists that was not created with a remote warehouse. */
   boolean hasLocalTables() throws IOException {
-    if (!isEmbedded() || !Files.exists(dir.resolve("metastore_db"))) {
+    if (!isEmbedded() || !CatalogDatabase.exists(dir.resolve("metastore_db"))) {
       return false;
     }
     return !Files.exists(dir.resolve(WAREHOUSE_RECORD)) || !ServerStorage.isRemote(firstWarehouse());
@@ -99,7 +99,7 @@ final class PrivateCatalog {
    * server takes turns at it.
    */
   boolean open(String driverId, String warehouse) {
-    boolean exists = Files.exists(database);
+    boolean exists = CatalogDatabase.exists(database);
     if (exists) {
       checkWarehouse(warehouse);
     }

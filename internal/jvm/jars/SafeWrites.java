@@ -107,6 +107,8 @@ public final class SafeWrites extends AbstractFunction1<SparkSessionExtensions, 
   public BoxedUnit apply(SparkSessionExtensions extensions) {
     extensions.injectCheckRule(session -> plan -> {
       AbandonedStaging.clear(session, plan);
+      ScriptDirectory.check(plan);
+      NotebookPaths.check(session, plan);
       StreamCheckpoints.check(session, plan);
       return BoxedUnit.UNIT;
     });

@@ -343,6 +343,11 @@ public final class ServerStorage implements SparkPlugin, DriverPlugin, ExecutorP
     Files.write(workDir.resolve(".firesteel-python/directory"), dir.toString().getBytes(StandardCharsets.UTF_8));
   }
 
+  /** Returns the base of relative paths. */
+  static String base() {
+    return directory;
+  }
+
   /** Changes only the base of relative paths. If the server has no directory, those continue to fail. */
   static synchronized void moveBase(Path dir) throws IOException {
     if (directory.equals(NOWHERE.toString())) {

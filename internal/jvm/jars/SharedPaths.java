@@ -106,6 +106,7 @@ public final class SharedPaths implements SparkPlugin, DriverPlugin {
     context.conf().getBoolean(SETTING, true); // rejects an invalid value before any task has run
     SafeWrites.install(context);
     DeniedPaths.watch(context);
+    ScriptDirectory.install(context);
     return Collections.emptyMap();
   }
 

@@ -42,7 +42,7 @@ final class StreamCheckpoints {
         throw new IllegalStateException("Checkpoint moved: " + checkpoint.toUri().getPath() + " is new, but an earlier "
             + "run has its checkpoint in " + earlier.place() + ", so this query would repeat its input. "
             + howToContinue(earlier) + " To start over, run: " + earlier.removal() + ". A job with --job-dir "
-            + "NAME keeps its checkpoint in one place." + MANUAL);
+            + "NAME keeps its checkpoint in one place." + ifOtherQuery(current) + MANUAL);
       }
       if (current != null) {
         save(current);
@@ -71,6 +71,11 @@ final class StreamCheckpoints {
         + output + " has the batches up to " + committed + ", so this query would skip input." + place + " "
         + howToContinue(earlier) + " To start over, write to another directory or table, or delete that one" + forget
         + "." + MANUAL);
+  }
+
+  private static String ifOtherQuery(StreamRecord current) {
+    return current.hasUnknownSink() ? " If this is another query with the same sources, it must not use the earlier "
+        + "checkpoint: give its checkpoint another name." : "";
   }
 
   private static String howToContinue(StreamRecord earlier) throws IOException {

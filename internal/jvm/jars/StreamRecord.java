@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.nio.file.Paths;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -33,13 +34,13 @@ import scala.runtime.BoxedUnit;
  * Says where a streaming query has a checkpoint that can move. It is a file in its user's storage directory, at
  * "@streams/NAME/QUERY". NAME is a digest of the checkpoint as a script gives it, and QUERY of the query.
  *
- * <p>Later releases read these files, so keys and digests do not change.
+ * <p>Later releases read these files, so keys and their digests do not change.
  */
 final class StreamRecord {
   /** The worker or ServerStorage sets this system property to "@streams". A client-mode driver has none. */
   private static final String DIRECTORY = "firesteel.streams.dir";
-  /** This system property, or setting of a session, has the name of the script or class. A notebook has none. */
-  private static final String SCRIPT = "firesteel.streams.script";
+  /** The parent of the lasting job directories. */
+  private static final String JOBS = "@jobs";
   /** The options that say what a source reads. */
   private static final List<String> INPUT_OPTIONS = Arrays.asList("path", "subscribe", "subscribePattern", "assign");
   private static final List<String> LOCAL_FILE_SYSTEMS =
@@ -47,6 +48,9 @@ final class StreamRecord {
 
   private final Path file;
   private final Properties values = new Properties();
+  /** The sources and the sink of a starting query, with absolute paths; null for an earlier query. */
+  private String sources;
+  private String sink;
 
   private StreamRecord(Path file) {
     this.file = file;
@@ -68,17 +72,21 @@ final class StreamRecord {
       return null;
     }
     String name = (isRelative ? base.relativize(checkpoint) : checkpoint).toString();
-    String script = session.sessionState().conf().getConfString(SCRIPT, System.getProperty(SCRIPT, ""));
-    String sources = digest(withoutBase(sourcesOf(stream.inputQuery()), givenBase));
-    String sink = withoutBase(sinkOf(stream), givenBase);
-    Path file = Paths.get(System.getProperty(DIRECTORY), digest(name), digest(script + "\n" + sources + "\n" + sink));
-    StreamRecord record = new StreamRecord(file);
+    String sources = sourcesOf(stream.inputQuery());
+    String sink = sinkOf(stream);
+    String sourcesDigest = digestIn(givenBase, sources);
+    String sinkDigest = digestIn(givenBase, sink);
+    // Each lasting directory has a record, because their queries may be different ones.
+    String query = digest(sourcesDigest + "\n" + sinkDigest + "\n" + (isLasting(base) ? base : ""));
+    StreamRecord record = new StreamRecord(Paths.get(System.getProperty(DIRECTORY), digest(name), query));
+    record.sources = sources;
+    record.sink = sink;
     record.values.setProperty("checkpoint", checkpoint.toString());
     record.values.setProperty("base", isRelative ? base.toString() : "/");
+    record.values.setProperty("directory", base.toString());
     record.values.setProperty("host", host);
-    record.values.setProperty("script", script);
-    record.values.setProperty("sources", sources);
-    record.values.setProperty("sink", sink.isEmpty() ? "" : digest(sink));
+    record.values.setProperty("sources", sourcesDigest);
+    record.values.setProperty("sink", sinkDigest);
     return record;
   }
 
@@ -99,6 +107,15 @@ final class StreamRecord {
 
   boolean isInStorage() throws IOException {
     return isInStorage(Paths.get(get("checkpoint")));
+  }
+
+  private static boolean isLasting(Path directory) {
+    return directory.getParent() != null && directory.getParent().endsWith(JOBS);
+  }
+
+  /** Returns the digest of a text whose paths are made relative to a directory; "" for an empty text. */
+  private static String digestIn(String directory, String text) throws IOException {
+    return text.isEmpty() ? "" : digest(withoutBase(text, directory));
   }
 
   private static String withoutBase(String text, String base) throws IOException {
@@ -125,6 +142,18 @@ final class StreamRecord {
       return BoxedUnit.UNIT;
     });
     return sources.toString();
+  }
+
+  /** Returns the paths that the file sources of a query read, as they were given. They may be globs. */
+  static List<String> inputPathsOf(WriteToStream stream) {
+    List<String> paths = new ArrayList<>();
+    stream.inputQuery().foreach(node -> {
+      if (node.nodeName().equals("StreamingRelation")) {
+        dataSourceOf(node).options().get("path").foreach(paths::add);
+      }
+      return BoxedUnit.UNIT;
+    });
+    return paths;
   }
 
   /** The package of StreamingRelation depends on the version of Spark. */
@@ -169,18 +198,25 @@ final class StreamRecord {
     return null;
   }
 
-  /** Unrelated scripts can have one name, and the paths of one script can depend on its arguments. */
-  private boolean isSameQuery(StreamRecord other) {
-    boolean sameSources = get("sources").equals(other.get("sources"));
-    boolean sameSink = get("sink").equals(other.get("sink"));
-    boolean sameTable = sameSink && !get("sink").isEmpty();
-    if (get("script").isEmpty() || other.get("script").isEmpty()) {
-      return sameSources && sameSink;
-    }
-    if (get("script").equals(other.get("script"))) {
-      return sameSources || sameTable;
-    }
-    return false;
+  /**
+   * Reports whether an earlier query has the same sources and the same sink. A relative sink is another one in each
+   * lasting job directory. Elsewhere it has only moved, together with the checkpoint. So have relative sources, unless
+   * nothing else connects the queries of two lasting directories.
+   */
+  private boolean isSameQuery(StreamRecord earlier) throws IOException {
+    String theirs = earlier.values.getProperty("directory", earlier.get("base")); // 0.10.0 records only the base
+    boolean bothLasting = isLasting(Paths.get(theirs)) && isLasting(Paths.get(get("directory")));
+    boolean sharesNothingKnown = bothLasting && hasUnknownSink();
+    boolean hasMovedSources = !sharesNothingKnown && earlier.get("sources").equals(get("sources"));
+    boolean sameSources = hasMovedSources || earlier.get("sources").equals(digestIn(theirs, sources));
+    boolean hasMovedSink = !bothLasting && earlier.get("sink").equals(get("sink"));
+    boolean sameSink = hasMovedSink || earlier.get("sink").equals(digestIn(theirs, sink));
+    return sameSources && sameSink;
+  }
+
+  /** Reports whether the sink is a function or a service, which another query with these sources may not share. */
+  boolean hasUnknownSink() {
+    return get("sink").isEmpty();
   }
 
   /** Returns false only if the checkpoint is known to be empty, or if its user has deleted it. */

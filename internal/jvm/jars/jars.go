@@ -80,8 +80,9 @@ var (
 		Library: "delta-storage-3.2.0.jar",
 		Helpers: "AbandonedStaging CheckedListings ClassFiles ColumnOrder CurrentDefinitions CurrentDirectories " +
 			"CurrentTables DeltaDirectories DeltaLogFiles DeltaOnFiles DeltaOnS3 DeltaRefusals DeniedPaths " +
-			"DirectoryFormats DroppedTables LocalMaster MarkedTables RemovedRows SafeWrites ScalaValues " +
-			"SharedPathsProbe StageOutput StreamCheckpoints StreamRecord TableLocations TablePlans"}
+			"DirectoryFormats DroppedTables LocalMaster MarkedTables NotebookPaths RemovedRows SafeWrites " +
+			"ScalaValues ScriptDirectory SharedPathsProbe StageOutput StreamCheckpoints StreamRecord TableLocations " +
+			"TablePlans"}
 
 	// All lists the jars for the generator and the test.
 	All = []Jar{Canary, Catalog, Connect, HadoopFetch, History, Loan, Loss, Packages, Resolver, Storage,

@@ -14,7 +14,7 @@ import (
 
 // A script tests a relative path with Python and then gives it to Spark, so both need one base. A
 // JVM has only one, so only the server of a single run can use the job directory, see JobBase.java.
-// If the bases differ, the script's own process fails, see relative_paths.py in package launch.
+// While the script is in another directory, Spark rejects relative paths, see ScriptDirectory.java.
 
 // runOf returns the Connect client that a server was started for, or nil.
 func runOf(s *fsm.State, server Server) *fsm.Driver {
@@ -25,31 +25,30 @@ func runOf(s *fsm.State, server Server) *fsm.Driver {
 	return run
 }
 
-// keepsServerBase reports whether a run has a job directory, but files of Spark in its server's directory.
-func (m *Manager) keepsServerBase(run *fsm.Driver) bool {
-	isPinned := m.startOf(run).properties[appconf.PathBaseKey] == driverspec.ServerBase
-	return isPinned || run.Client.KeepsServerBase
+// hasServerBase reports whether a run has a job directory, but files of Spark in its server's directory. Its script
+// makes the server reject relative paths, unless a worker of 0.10.0 has started it.
+func (m *Manager) hasServerBase(run *fsm.Driver) bool {
+	properties := m.startOf(run).properties
+	isMarked := driverspec.HasServerBase(properties) || run.Client.KeepsServerBase
+	return isMarked && properties[appconf.JobDirKey] != driverspec.NotebookJobDir
 }
 
-// leavesServerDir reports whether a server is known to resolve relative paths in the directory of its job.
+// leavesServerDir reports whether a server is that of a job which has not asked for the notebook directory.
 func (m *Manager) leavesServerDir(s *fsm.State, server Server) bool {
 	run := runOf(s, server)
-	return run != nil && !m.keepsServerBase(run) && !driverspec.RunsInServerDir(m.startOf(run).properties)
+	return run != nil && m.startOf(run).properties[appconf.JobDirKey] != driverspec.NotebookJobDir
 }
 
 // enterJobDir sets the base of relative paths in a job's session, which must have the job's files
-// and settings. The server keeps its base if a catalog depends on it, so the session first gets the
-// catalogs that the script's builder is about to set.
+// and settings. A server of 0.10.0 keeps its base if a catalog depends on it, so the session first
+// gets the catalogs that the script's builder is about to set.
 func (m *Manager) enterJobDir(c *session, server Server, ofBuilder map[string]string) (err error) {
 	s := m.deps.State()
 	run := runOf(s, server)
-	if run == nil {
+	if run == nil || m.hasServerBase(run) {
 		return nil
 	}
-	if err := c.set(storage.ScriptProperty, run.Program); err != nil || m.keepsServerBase(run) {
-		return err
-	}
-	// The worker decides whether a script without a project has a job directory.
+	// The worker announces no directory for a script that runs in the server's.
 	project := cmp.Or(m.startOf(run).properties[appconf.PythonProjectKey], driverspec.NoProject)
 	catalogs := maps.Clone(ofBuilder)
 	maps.DeleteFunc(catalogs, func(key, _ string) bool { return !strings.HasPrefix(key, "spark.sql.catalog.") })

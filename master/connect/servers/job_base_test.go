@@ -76,7 +76,7 @@ func TestEveryServerOfAJobGetsItsBaseAfterItsCatalogsAndBeforeItsMark(t *testing
 	c := newCleanCluster(t, 0)
 	c.worker("w", 8, "4.3")
 	const ofSubmission, ofBuilder = "spark.sql.catalog.a.warehouse", "spark.sql.catalog.b.warehouse"
-	want := []string{serverjar.ClientProperty, ofSubmission, storage.ScriptProperty, ofBuilder,
+	want := []string{serverjar.ClientProperty, ofSubmission, ofBuilder,
 		storage.BaseProjectProperty, serverjar.HoldProperty}
 	o := Opening{Spec: c.runOfProject("p"), Settings: map[string]string{ofSubmission: "a"},
 		OfBuilder: map[string]string{ofBuilder: "b", "spark.app.name": "etl"}}
@@ -95,14 +95,18 @@ func TestNoticeOfLocalStorageOmitsTheRelativePathsOfAJobWithItsOwnBase(t *testin
 	c := newCleanCluster(t, 0)
 	c.worker("w", 8, "4.3")
 	st := c.NewStorage()
-	for project, want := range map[string]string{"p": "Tables are stored in /dir", "": storage.LocalNotice + "/dir"} {
-		server := c.serverFor(c.runOfProject(project))
+	for dir, want := range map[string]string{
+		"": "Tables are stored in /dir", driverspec.NotebookJobDir: storage.LocalNotice + "/dir",
+	} {
+		spec := c.runOfProject("")
+		c.startOf(spec.Job.Run).properties[appconf.JobDirKey] = dir
+		server := c.serverFor(spec)
 		c.launch(server.ID, 512, c.listen(func([]byte) ([]byte, error) {
 			return responseWith(fmt.Sprintf("\t%s/dir\n", storage.LocalNotice))
 		}))
 		notices, err := st.Open(t.Context(), server)
 		if err != nil || !slices.Equal(notices, []Notice{{Text: want}}) {
-			t.Errorf("project %q: notices = %+v (%v), want %q", project, notices, err, want)
+			t.Errorf("directory %q: notices = %+v (%v), want %q", dir, notices, err, want)
 		}
 	}
 }

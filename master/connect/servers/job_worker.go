@@ -10,23 +10,17 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"slices"
 	"strings"
 
-	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
 // The worker of a job has the job's files and its log, see driverspec.ClientPortParameter.
 
-// addFiles copies the files of a job's submission from its worker to a session.
+// addFiles copies the files of a job's submission from its worker to a session, with the one that announces the job
+// directory to JobBase.java.
 func (m *Manager) addFiles(c *session, job ConnectJob) error {
-	submitted := m.startOf(job.Run).properties
-	hasFiles := slices.ContainsFunc(driverspec.FileLists, func(key string) bool { return submitted[key] != "" })
-	// The worker then announces the job directory in a file, see JobBase.java.
-	mayHaveJobDir := submitted[appconf.JobDirKey] != "" || job.Run.Scheduled != nil
-	needsWorker := hasFiles || mayHaveJobDir
-	if !needsWorker || job.WorkerPort == 0 {
+	if job.WorkerPort == 0 {
 		return nil
 	}
 	body, err := m.callWorker(c.ctx, job, driverspec.ClientFilesPath, nil)

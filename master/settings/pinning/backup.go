@@ -47,6 +47,7 @@ func Backup(s *fsm.State, master *config.Master, into Target, at int64) (*fsm.St
 		c.Changes = append(c.Changes, fsm.UpgradeChange{Subject: refusal.GetSubject(), Text: refusal.GetText(),
 			Remedy: refusal.GetRemedy(), OfDefault: true})
 	}
+	c.Changes = append(c.Changes, slices.DeleteFunc(DirectoryChoices(s), into.keeps)...)
 	converted, _ := s.Conversion()
 	changes := slices.Concat(converted, c.Changes)
 	if into.Format <= s.Format() {

@@ -51,7 +51,6 @@ func planConversion(s *fsm.State, master *config.Master, origin fsm.UpgradeChang
 	p.pinChoices()
 	p.pinSchedules()
 	p.pinLinks()
-	p.noteServerDirectories()
 	p.noteSiteTables()
 	return p
 }

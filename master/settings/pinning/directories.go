@@ -8,7 +8,7 @@ import (
 )
 
 // pinDirectories stores the directories of a schedule that would otherwise get others. A script whose runs begin in an
-// empty directory can depend on that, and Spark must still find the files in a server's directory. It changes sc and
+// empty directory can depend on that, and Spark can have files in a server's directory. It changes sc and
 // describes the changes.
 func (p *plan) pinDirectories(sc *fsm.Schedule) (changes []string) {
 	properties := sc.Spec.Properties
@@ -16,7 +16,8 @@ func (p *plan) pinDirectories(sc *fsm.Schedule) (changes []string) {
 	isClient := properties[appconf.ConnectClientKey] != ""
 	// After the upgrade to 0.10.0, the setting that gave projects a lasting directory may have been removed.
 	showsLastingDir := p.before.Format() > formerFormat && sc.Output != nil
-	hadLastingDir := hasProject && (showsLastingDir || jobconf.HadLastingDirs(p.before, p.site.Master))
+	projectsHadLastingDirs := showsLastingDir || jobconf.HadLastingDirs(p.before, p.site.Master)
+	hadLastingDir := hasProject && projectsHadLastingDirs
 	hadJobBase := hasProject && p.before.CreatedWithJobBase()
 	added := map[string]string{}
 	if properties[appconf.JobDirKey] == "" && !hadLastingDir {
@@ -26,8 +27,8 @@ func (p *plan) pinDirectories(sc *fsm.Schedule) (changes []string) {
 	}
 	if isClient && properties[appconf.PathBaseKey] == "" && !hadJobBase {
 		added[appconf.PathBaseKey] = driverspec.ServerBase
-		changes = append(changes, appconf.PathBaseKey+"="+driverspec.ServerBase+", so that Spark still resolves "+
-			"relative paths in the directory of its server")
+		changes = append(changes, appconf.PathBaseKey+"="+driverspec.ServerBase+", so that it fails instead of "+
+			"missing the files that Spark has in the notebook directory")
 	}
 	if len(added) > 0 {
 		sc.Spec.Properties = merged(properties, added)

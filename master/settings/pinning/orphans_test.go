@@ -97,6 +97,9 @@ func TestOrphanKeepsItsMeaningOnEveryPath(t *testing.T) {
 	}
 }
 
+// inNotebookDir has the properties with which a schedule of ofConnect keeps its directory of 0.10.0.
+var inNotebookDir = merged(ofConnect, properties{appconf.JobDirKey: "@notebook"})
+
 // A schedule that was defined under the present defaults may keep files between its runs.
 func TestLaterOrphanIsNotPinned(t *testing.T) {
 	t.Parallel()
@@ -124,8 +127,9 @@ func TestLaterOrphanIsNotPinned(t *testing.T) {
 		c.Do(&fsm.RemoveUser{Name: "ana", At: 3}, nil)
 		awaitedPins := c.awaitsPins()
 		sc, _ := c.finish().Schedule(etl)
-		if awaitedPins || !maps.Equal(sc.Spec.Properties, ofConnect) {
-			t.Errorf("%s: properties = %v, awaited pins = %t; want no change", name, sc.Spec.Properties, awaitedPins)
+		if awaitedPins || !maps.Equal(sc.Spec.Properties, inNotebookDir) {
+			t.Errorf("%s: properties = %v, awaited pins = %t; want no pin of 0.9.0", name, sc.Spec.Properties,
+				awaitedPins)
 		}
 	}
 }
@@ -157,7 +161,8 @@ func TestOrphanThatWasTransferredWithoutPinsIsListed(t *testing.T) {
 	sc, _ = s.Schedule(fsm.ScheduleKey{Owner: "bob", Name: etl.Name})
 	changes := textsOf(s.LastUpgrade())
 	isListed := strings.Contains(changes, "bob/etl was transferred from user ana")
-	if !isListed || !maps.Equal(sc.Spec.Properties, ofConnect) {
-		t.Errorf("changes = %q with the properties %v, want the transfer and no pin", changes, sc.Spec.Properties)
+	if !isListed || !maps.Equal(sc.Spec.Properties, inNotebookDir) {
+		t.Errorf("changes = %q with the properties %v, want the transfer and no fresh directory", changes,
+			sc.Spec.Properties)
 	}
 }

@@ -51,5 +51,9 @@ func Finish(s *fsm.State, master *config.Master, to int, at int64) *fsm.FinishUp
 	if s.Format() < plainDeltaFormat && to >= plainDeltaFormat {
 		p.pinFormats(c)
 	}
+	if s.Format() < fsm.OwnDirsFormat && to >= fsm.OwnDirsFormat {
+		p.pinNotebookDirs(c)
+		p.noteNotebookJobs(c)
+	}
 	return c
 }

@@ -9,10 +9,8 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
-	"github.com/firesteel/firesteel/internal/config/appconf"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
 	"github.com/firesteel/firesteel/internal/job/jobconf"
-	"github.com/firesteel/firesteel/lib/shell"
 	"github.com/firesteel/firesteel/spark/javaser"
 	"github.com/firesteel/firesteel/spark/messages"
 )
@@ -80,24 +78,6 @@ func propertiesOf(d *fsm.Driver) map[string]string {
 		return nil
 	}
 	return driverspec.CommandOf(&description.Command).Properties()
-}
-
-// noteServerDirectories names the users whose scripts move from an empty directory into that of their notebooks.
-func (p *conversion) noteServerDirectories() {
-	moves := func(d *fsm.Driver, properties map[string]string) bool {
-		return d.Client != nil && properties[appconf.PythonProjectKey] == "" && properties[appconf.JobDirKey] == ""
-	}
-	for _, jobs := range recentJobs(p.before, moves) {
-		p.note(fsm.UpgradeChange{
-			Subject: "user " + jobs.user,
-			Text: fmt.Sprintf("User %s has submitted --connect jobs without a project: %s. Such a script no longer "+
-				"begins in an empty directory, but in that of the user's notebooks, where a clean-up deletes uploads "+
-				"and tables. That user can keep its former directories with two flags.", jobs.user, jobs),
-			Remedy: fmt.Sprintf("clusterctl submit --connect --job-dir %s --conf %s=%s %s", driverspec.FreshJobDir,
-				appconf.PathBaseKey, driverspec.ServerBase, shell.Quote(jobs.programs[0])),
-			OfDefault: true,
-		})
-	}
 }
 
 // noteSiteTables adds a change if submitted drivers get other tables.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/fsm/history"
+	"github.com/firesteel/firesteel/internal/job/driverspec"
 )
 
 // noteTransfers adds a change for each orphan that 0.10.0 has transferred without the pins of its directories. It gets
@@ -30,11 +31,11 @@ func (p *plan) noteTransfers(c *fsm.FinishUpgrade) {
 		}
 		pinned := *sc
 		pinned.Spec = new(*sc.Spec)
-		if missing := p.pinDirectories(&pinned); len(missing) > 0 {
+		if len(p.pinDirectories(&pinned)) > 0 {
 			change := scheduleChange(sc.Key, fmt.Sprintf("Schedule %s was transferred from user %s without the values "+
 				"that keep its directories, so its runs may share files with each other and with notebooks. If it is "+
-				"from 0.9.0 or earlier, its owner should give it %s.", sc.Key, formerOwner,
-				strings.Join(missing, "; and ")))
+				"from 0.9.0 or earlier, its owner should check whether it needs --job-dir %s.", sc.Key, formerOwner,
+				driverspec.FreshJobDir))
 			change.OfDefault = true
 			c.Changes = append(c.Changes, change)
 		}

@@ -19,13 +19,13 @@ import (
 // worker; it is nil for a stock Spark Worker, which does not classify its errors.
 func PlanRetry(s *fsm.State, c *fsm.DriverStateChanged, r *clusterpb.DriverReport) {
 	d, live := s.Driver(c.ID)
-	if !live || c.State != fsm.DriverError {
+	if !live || c.State != fsm.DriverError || c.Rejected {
 		return
 	}
 	c.Ran = r.GetRestarts() > 0
 	hasRun := c.Ran || d.HasRun()
 	proven := d.Supervise && hasRun
-	wasFoundBefore := r.GetNotFound() && hasSucceeded(s, d)
+	wasFoundBefore := r.GetNotFound() && HasSucceeded(s, d)
 	mayBeTransient := r.GetTransient() || r.GetWorkerFault() || wasFoundBefore
 	if !proven && !mayBeTransient {
 		return
@@ -44,8 +44,8 @@ func PlanRetry(s *fsm.State, c *fsm.DriverStateChanged, r *clusterpb.DriverRepor
 	c.RetryAt = c.At + startretry.Delay(failures).Milliseconds()
 }
 
-// hasSucceeded reports whether a driver is a run of a schedule whose present definition has had a successful run.
-func hasSucceeded(s *fsm.State, d *fsm.Driver) bool {
+// HasSucceeded reports whether a driver is a run of a schedule whose present definition has had a successful run.
+func HasSucceeded(s *fsm.State, d *fsm.Driver) bool {
 	if d.Scheduled == nil {
 		return false
 	}

@@ -25,8 +25,8 @@ const (
 	onLaptop      = "HOME=$PWD/laptop $SPARK_HOME/bin/spark-submit --master 'local[1]'" + repeated + " 2>stderr"
 	inNotebook    = useConnect + "python3" + streamsOnly
 	classicJob    = "clusterctl submit" + oneExecutor + streamsOnly
-	withConnect   = "clusterctl submit --connect" + withUpload + repeated
-	inFreshDir    = "clusterctl submit --connect --job-dir fresh" + streamsOnly
+	withConnect   = "clusterctl submit --connect --job-dir schedule-client" + withUpload + repeated
+	inFreshDir    = "clusterctl submit --connect" + streamsOnly
 	jar           = " --class Repeated $DIR/../repeated.jar $DIR $DAY"
 	bySparkSubmit = `eval "$(clusterctl env)"; $SPARK_HOME/bin/spark-submit --deploy-mode cluster` + oneExecutor + jar +
 		" >out 2>&1\nclusterctl logs --follow $(grep -o 'driver-[0-9-]*' out | head -n 1)"
@@ -51,7 +51,7 @@ var repetitions = []struct {
 	{name: "a job and its schedule",
 		forms: []string{withConnect, twoScheduledRuns("client", " --connect"+withUpload+repeated)[0]}},
 	{name: "a job and a notebook", parts: "sink",
-		forms: []string{"clusterctl submit --connect" + streamsOnly, inNotebook}},
+		forms: []string{"clusterctl submit --connect --job-dir @notebook" + streamsOnly, inNotebook}},
 	{name: "the schedule of a jar", parts: "position|other sink", forms: twoScheduledRuns("jar", oneExecutor+jar)},
 	{name: "two directories and a notebook", parts: "sink", forms: []string{classicJob, inFreshDir, inNotebook},
 		isMoved: true},
@@ -103,9 +103,6 @@ func TestRepeatedScriptsKeepTheirFiles(t *testing.T) {
 				o.checkStartOver(t, site, name, r.forms, got)
 			}
 		})
-	}
-	if stored := site.Ana.Output("clusterctl storage ls storage:~/default"); strings.Contains(stored, "rates.txt") {
-		t.Errorf("completed jobs have left their upload in the server's directory:\n%s", stored)
 	}
 }
 

@@ -23,14 +23,6 @@ var homeCaches = []string{
 // Home returns the path of the home directory in a job directory.
 func Home(jobDir string) string { return filepath.Join(jobDir, homeDir) }
 
-// Caches returns the paths of the caches in a home directory.
-func Caches(home string) (paths []string) {
-	for _, name := range homeCaches {
-		paths = append(paths, filepath.Join(home, name))
-	}
-	return paths
-}
-
 // IsCache reports whether a path, relative to a home directory, is that of a cache.
 func IsCache(name string) bool { return slices.Contains(homeCaches, name) }
 

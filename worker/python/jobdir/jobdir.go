@@ -42,8 +42,6 @@ const (
 	startedFile = "started"
 	// markerPrefix and a version name a file that exists while that version is completely installed.
 	markerPrefix = "version-"
-	// strayPrefix and the ID of a run name the file of Dir.StrayList.
-	strayPrefix = "stray-"
 )
 
 // Errors after which Enter can be repeated.
@@ -59,7 +57,9 @@ type Dir struct {
 	Lasting bool `json:"lasting"`
 	// HasHome is set if the job's home directory is in it, see Home.
 	HasHome bool `json:"hasHome,omitempty"`
-	// Run is the ID of the job's run if the directory is that of a Spark Connect server, see server.go.
+	// OfNotebooks is set if it is the directory of a Spark Connect server, in which nothing is installed.
+	OfNotebooks bool `json:"ofNotebooks,omitempty"`
+	// Run is the ID of the job's run if it has former uploads, see former_uploads.go.
 	Run string `json:"run,omitempty"`
 }
 
@@ -68,16 +68,7 @@ func (d Dir) state(name string) string { return filepath.Join(d.Path, stateDir, 
 func (d Dir) file(name string) string { return filepath.Join(d.Path, name) }
 
 // Marker returns the path of a file that exists while the directory has a source installed.
-func (d Dir) Marker(s Source) string {
-	if d.IsOfServer() {
-		return d.state(runFile(d.Run, uploadsFile))
-	}
-	return d.state(markerPrefix + s.version())
-}
-
-// StrayList returns the path of the file in which the tasks of a run list what they write to their
-// executors' work directories, one path per line.
-func (d Dir) StrayList(runID string) string { return d.state(strayPrefix + runID) }
+func (d Dir) Marker(s Source) string { return d.state(markerPrefix + s.version()) }
 
 // OfMarker returns the path of the job directory that a marker belongs to.
 func OfMarker(marker string) string { return filepath.Dir(filepath.Dir(marker)) }
@@ -103,8 +94,6 @@ type Entered struct {
 	Corrected []string
 	// Renamed are the new names of modules that jobs had changed, and that were in the way of an update.
 	Renamed []string
-	// LacksScript is set if a server's directory has another file in the place of the script.
-	LacksScript bool
 }
 
 // Enter creates the directory if necessary, and installs a source. It completes an interrupted call.
@@ -112,14 +101,14 @@ func (d Dir) Enter(ctx context.Context, s Source) (Entered, error) {
 	if err := atomicfile.MkdirAll(d.state(""), 0o700); err != nil {
 		return Entered{}, err
 	}
+	if d.OfNotebooks {
+		return d.join()
+	}
 	installing, err := d.lock(installLock, syscall.LOCK_EX, ErrInstalling)
 	if err != nil {
 		return Entered{}, err
 	}
 	defer Release(installing)
-	if d.IsOfServer() {
-		return d.join(ctx, s)
-	}
 	exclusive, err := d.lock(useLock, syscall.LOCK_EX, ErrInUse)
 	isIdle := err == nil
 	if _, noMarker := os.Lstat(d.Marker(s)); noMarker == nil && errors.Is(err, ErrInUse) {
@@ -131,9 +120,6 @@ func (d Dir) Enter(ctx context.Context, s Source) (Entered, error) {
 	if err == nil && d.HasHome {
 		err = os.MkdirAll(Home(d.Path), 0o700)
 	}
-	if err == nil {
-		err = d.recordLeftBehind(s)
-	}
 	if err != nil {
 		return Entered{}, err
 	}
@@ -144,9 +130,20 @@ func (d Dir) Enter(ctx context.Context, s Source) (Entered, error) {
 	return entered, err
 }
 
+// join is Enter for the notebook directory, which any number of jobs share.
+func (d Dir) join() (entered Entered, err error) {
+	if d.HasHome {
+		err = os.MkdirAll(Home(d.Path), 0o700)
+	}
+	if err == nil {
+		entered.Lock, err = d.Hold()
+	}
+	return entered, err
+}
+
 // Hold returns the Entered.Lock for a job that is already running.
 func (d Dir) Hold() (*os.File, error) {
-	if d.IsOfServer() {
+	if d.HasFormerUploads() {
 		return d.lock(runFile(d.Run, useLock), syscall.LOCK_SH, ErrInstalling)
 	}
 	return d.lock(useLock, syscall.LOCK_SH, ErrInstalling)
@@ -183,10 +180,8 @@ func (d Dir) whileIdle(f func() error) error {
 		}
 		defer Release(lock)
 	}
-	if d.IsOfServer() {
-		if running, err := d.runningJobs(); len(running) > 0 || err != nil {
-			return err
-		}
+	if running, err := d.runningJobs(); len(running) > 0 || err != nil {
+		return err
 	}
 	return f()
 }

@@ -57,8 +57,6 @@ func contentWith(digest hash.Hash) content { return content(fmt.Sprintf("%.16x",
 type Source struct {
 	files map[string]sourceFile // by their paths in the job directory
 	root  sourceFile
-	// script is the path of the driver's script; "" for none.
-	script string
 	// record is what the user's host has reported of the files; it is empty for a client before 0.9.0.
 	record fileattrs.Record
 }
@@ -153,12 +151,6 @@ func (s Source) Add(name, from string) error {
 		}
 	}
 	return s.addBelow(name, from)
-}
-
-// AddScript is Add for the driver's script.
-func (s *Source) AddScript(name, from string) error {
-	s.script = name
-	return s.Add(name, from)
 }
 
 // AddLink adds a symbolic link to a path, unless the source has an entry of that name.

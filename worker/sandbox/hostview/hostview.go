@@ -1,5 +1,5 @@
 // Package hostview makes mount namespaces in which a process has its own /tmp, /var/tmp and /dev/shm, and
-// sees only the processes of its own account.
+// sees only the processes of its own account. It also makes those in which a job cannot change its owner's tables.
 //
 // A namespace is prepared on a thread that ends afterwards, and is passed on as an open file. The thread
 // that forks the process enters it for that moment, so no privileged program runs on a user's behalf, and
@@ -85,15 +85,20 @@ func Within(namespace *os.File, f func() error) error {
 		return err
 	}
 	defer previous.Close()
-	if err = unix.Unshare(unix.CLONE_FS); err == nil {
-		err = unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNS)
-	}
-	if err != nil {
+	if err := enter(namespace); err != nil {
 		return fmt.Errorf("enter the private view: %w", err)
 	}
 	// A thread that cannot return only keeps the namespace alive until its next call.
 	defer func() { _ = unix.Setns(int(previous.Fd()), unix.CLONE_NEWNS) }()
 	return f()
+}
+
+// enter moves the calling thread into a namespace.
+func enter(namespace *os.File) error {
+	if err := unix.Unshare(unix.CLONE_FS); err != nil {
+		return err
+	}
+	return unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNS)
 }
 
 // OnOwnThread calls f on a thread that ends afterwards, so that f may change its namespaces.

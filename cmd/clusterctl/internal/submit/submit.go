@@ -32,7 +32,7 @@ var asProperty = []struct{ flag, property, usage string }{
 	{"queue", appconf.QueueKey, "`QUEUE` to run in (default: yours, else one that is open to all)"},
 	{"priority", appconf.PriorityKey, "priority `N` within the queue; higher is served first"},
 	{"job-dir", appconf.JobDirKey, "run in your lasting directory `NAME`, which has the files of " +
-		"earlier jobs; fresh selects a new directory for each run"},
+		"earlier jobs; fresh selects a new directory for each run, and @notebook that of your notebooks"},
 	{"packages", appconf.JarsPackagesKey, "Maven `COORDINATES`, comma-separated"},
 	{"exclude-packages", "spark.jars.excludes", "`GROUP:ARTIFACT` pairs to exclude, comma-separated"},
 	{"repositories", appconf.JarsRepositoriesKey, "additional Maven `REPOSITORIES`, comma-separated"},

@@ -134,10 +134,26 @@ assert ids(f"{here}/spark-warehouse/orders") == [0, 1, 2, 3]
 records = here / "storage/users/ana/@streams"
 record = records / "9ed39e2ea931/any"
 record.parent.mkdir(parents=True)
-record.write_text("checkpoint=/work/state\nbase=/work\nhost=h2\nscript=load.py\nsources=0\nsink=7fa460229783\n")
+record.write_text("checkpoint=/work/state\nbase=/work\nhost=h2\nscript=a.py\nsources=4c497874ca53\nsink=7fa460229783\n")
 context._jvm.System.setProperty("firesteel.streams.dir", str(records))
-context._jvm.System.setProperty("firesteel.streams.script", "load.py")
 assert "/work/state on h2" in error_of(lambda: load("state", 4))
+
+
+def copy_in(job_dir: str, sink: str) -> None:
+    """Runs a stream as a job with a directory would."""
+    base = context._jvm.org.apache.hadoop.fs.Path(f"{here}/storage/users/ana/{job_dir}")
+    base.getFileSystem(context._jsc.hadoopConfiguration()).setWorkingDirectory(base)
+    writer = spark.readStream.schema("id BIGINT").parquet(f"{here}/inbox").writeStream.trigger(availableNow=True)
+    writer.start(sink, "delta", checkpointLocation="position").awaitTermination()
+
+
+# The streams of one script with different sinks are different ones.
+for job_dir, sink in (("@jobs/test", f"{here}/test"), ("@jobs/production", f"{here}/production")):
+    copy_in(job_dir, sink)
+assert "@jobs/production/position" in error_of(lambda: copy_in("@runs/driver-1", f"{here}/production"))
+for job_dir in ("@jobs/east", "@jobs/west"):
+    copy_in(job_dir, "copies")
+assert spark.read.load(f"{here}/storage/users/ana/@jobs/west/copies", "delta").count() == 5
 
 # Executors list the files for VACUUM, and lack the log store's class.
 rows(0, 2).write.format("delta").save(f"{here}/delta")
