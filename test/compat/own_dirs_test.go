@@ -57,8 +57,7 @@ func TestFilesInTheNotebookDirectorySurviveAnUpgrade(t *testing.T) {
 	s.expectMatch(ana, "clusterctl schedule update plain count.py plain.txt clean; "+run+"plain", "RUN 3\n")
 	s.expectMatch(ana, "! "+run+"upload", "cannot have --project, --files")
 	s.expectMatch(ana, "! clusterctl submit --connect --job-dir @notebook count.py cron.txt clean", "finish-upgrade")
-	s.expectMatch(s.Admin, "! clusterctl masters finish-upgrade", "Schedule ana/upload has --files")
-	ana.Output("clusterctl schedule update upload --unset spark.files --unset spark.archives")
+	ana.Output(s.expectMatch(s.Admin, "! clusterctl masters finish-upgrade", "upload has --files.*? runs (.*?); or"))
 	s.Admin.Output("clusterctl masters finish-upgrade")
 
 	s.expectMatch(ana, run+"plain; "+run+"upload", "(?s)RUN 4\n.*RUN 2\n")

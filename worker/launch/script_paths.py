@@ -49,7 +49,7 @@ class Use(NamedTuple):
 
 
 def name_of(call: ast.Call) -> str:
-    return getattr(call.func, "attr", None) or getattr(call.func, "id", "")
+    return str(getattr(call.func, "attr", "") or getattr(call.func, "id", ""))
 
 
 def attributes_of(node: ast.AST) -> set[str]:

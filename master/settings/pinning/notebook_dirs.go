@@ -68,12 +68,13 @@ func DirectoryChoices(s *fsm.State) (choices []fsm.UpgradeChange) {
 func directoryChoice(sc *fsm.Schedule) string {
 	properties := sc.Spec.Properties
 	warehouse := relativeWarehouse(properties)
+	uploads := uploadKeys(sc.Spec)
 	update := "clusterctl schedule update " + sc.Key.Name
 	switch {
-	case usesNotebookDir(sc) && hasUploads(sc.Spec):
+	case usesNotebookDir(sc) && len(uploads) > 0:
 		return fmt.Sprintf("has --files or --archives, which an upgraded worker does not install in %s. Either its "+
-			"owner uploads them there with clusterctl storage cp, and runs %s --unset %s --unset %s; or %s.",
-			notebookPlace(sc), update, appconf.FilesKey, appconf.ArchivesKey, howToMove(sc))
+			"owner uploads them there with clusterctl storage cp, and runs %s --unset %s; or %s.",
+			notebookPlace(sc), update, strings.Join(uploads, " --unset "), howToMove(sc))
 	case driverspec.HadNotebookDir(properties), properties[appconf.ConnectClientKey] == "":
 		return ""
 	case warehouse != "":
@@ -93,15 +94,20 @@ func directoryChoice(sc *fsm.Schedule) string {
 	return ""
 }
 
-// hasUploads reports whether a job has --files, or other --archives than the one with its interpreter.
-func hasUploads(spec *fsm.ScheduleSpec) bool {
+// uploadKeys returns the properties with a job's --files, and with other --archives than that of its interpreter.
+func uploadKeys(spec *fsm.ScheduleSpec) (keys []string) {
 	interpreters := spec.Properties[appconf.PysparkPythonKey] + " " + spec.Environment["PYSPARK_PYTHON"]
 	hasData := func(archive string) bool {
 		_, alias, _ := strings.Cut(archive, "#")
 		return !strings.Contains(interpreters, alias+"/bin/python") || alias == ""
 	}
-	archives := config.SplitList(spec.Properties[appconf.ArchivesKey])
-	return spec.Properties[appconf.FilesKey] != "" || slices.ContainsFunc(archives, hasData)
+	if spec.Properties[appconf.FilesKey] != "" {
+		keys = append(keys, appconf.FilesKey)
+	}
+	if slices.ContainsFunc(config.SplitList(spec.Properties[appconf.ArchivesKey]), hasData) {
+		keys = append(keys, appconf.ArchivesKey)
+	}
+	return keys
 }
 
 // relativeWarehouse returns the key of a catalog's warehouse that is a relative path, or "". See NotebookPaths.java.

@@ -26,7 +26,7 @@ func TestScheduleKeepsTheNotebookDirectoryOrItsOwnerIsAsked(t *testing.T) {
 		"named":   {own: properties{appconf.JobDirKey: "notebook"}, wantDir: "notebook"},
 		"classic": {own: properties{appconf.ConnectClientKey: "", lake: "lake", base: "server"}},
 
-		"files":   {own: properties{appconf.FilesKey: "a.json"}, wantDir: notebook, wantChoice: "--unset spark.files"},
+		"files":   {own: properties{appconf.FilesKey: "a.json"}, wantDir: notebook, wantChoice: "spark.files; or"},
 		"archive": {own: properties{archives: "data.zip"}, wantDir: notebook, wantChoice: "--job-dir schedule-etl"},
 		"two bases": {own: properties{appconf.JobDirKey: "fresh", base: "server"}, wantDir: "fresh",
 			wantChoice: "update etl --conf spark.firesteel.pathBase=job"},

@@ -141,7 +141,7 @@ func TestNotebookResolvesAgainOnlyAfterAChange(t *testing.T) {
 func TestDifferencesOfFilesAreReported(t *testing.T) {
 	useIndex(t)
 	dir := write(t, t.TempDir(), map[string]string{requirementsFile: "one", ".gitignore": "*.log\nbuild/", ".env": "",
-		"data/access.log": "", "etl/build/a.py": "", "build/a.py": "", "derby.log": "", "code.py": "",
+		"app/access.log": "", "etl/build/a.py": "", "build/a.py": "", "derby.log": "", "code.py": "",
 		"src/one/__init__.py": "", "src/statistics.py": "", "src/two.py": "", "shared/helpers.py": ""})
 	t.Setenv("PYTHONPATH", dir+"/src:"+dir+"/shared")
 	var messages strings.Builder
@@ -149,7 +149,7 @@ func TestDifferencesOfFilesAreReported(t *testing.T) {
 		Warn: func(format string, args ...any) { fmt.Fprintf(&messages, format+"\n", args...) }})
 	must(t, err)
 	got := strings.ReplaceAll(messages.String(), dir+"/", "")
-	for _, want := range []string{"ignores them: data/access.log, etl/build\n", ".env is not sent",
+	for _, want := range []string{"ignores them: app/access.log, etl/build\n", ".env is not sent",
 		"rename them: src/one/__init__.py, src/statistics.py\n", "does not import from shared."} {
 		if !strings.Contains(got, want) {
 			t.Errorf("want %q in:\n%s", want, got)
