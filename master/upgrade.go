@@ -19,6 +19,10 @@ func (m *Master) upgrader() *upgrade.Upgrader {
 			}
 			return 0, false
 		},
+		LacksReadOnlyMounts: func(workerID string) bool {
+			d := m.leader.Load()
+			return d != nil && d.workers.LacksReadOnlyMounts(workerID)
+		},
 		ForeignDirs: func(ctx context.Context, users []string) []*clusterpb.UpgradeItem {
 			return m.machines().ForeignDirs(ctx, users)
 		},

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/firesteel/firesteel/fsm"
+	"github.com/firesteel/firesteel/internal/config/appconf"
+	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/rpc"
 	"github.com/firesteel/firesteel/rpc/clusterpb"
 	"github.com/firesteel/firesteel/test/testutil/testtool/scope"
@@ -31,6 +33,26 @@ func openKept(t *testing.T, format int) (*Master, clusterpb.QuorumClient) {
 	scope.Must(t, err)
 	t.Cleanup(func() { _ = conn.Close() })
 	return m, clusterpb.NewQuorumClient(conn)
+}
+
+func TestUpgradeAsksForADirectoryIfNoWorkerCanProtectTheTables(t *testing.T) {
+	t.Parallel()
+	m, quorum := openKept(t, fsm.LiveFormat)
+	spec := &fsm.ScheduleSpec{Cron: "0 0 29 2 *", TimeZone: "UTC", AppResource: "file:/job.py",
+		Properties: map[string]string{appconf.ConnectClientKey: "default", storage.CatalogProperty: ""}}
+	_, err := propose[none](t.Context(), m, &fsm.PutSchedules{Schedules: []fsm.NewSchedule{{Name: "old", Spec: spec}}})
+	scope.Must(t, err)
+	for _, isUnprivileged := range []bool{true, false} {
+		side := workerSide(t)
+		hello := helloOf(side, fmt.Sprint("unprivileged-", isUnprivileged))
+		hello.LacksReadOnlyMounts = isUnprivileged
+		session(t, m, side, hello).welcome()
+		plan, err := quorum.PlanUpgrade(t.Context(), &clusterpb.PlanUpgradeRequest{RefusalsOnly: true})
+		scope.Must(t, err)
+		if asks := strings.Contains(plan.String(), "--job-dir schedule-old"); asks != isUnprivileged {
+			t.Errorf("after worker %s has joined, plan = %v", hello.GetId(), plan)
+		}
+	}
 }
 
 func TestUpgradeWaitsForOlderWorkers(t *testing.T) {

@@ -33,6 +33,8 @@ type Upgrader struct {
 	State    func() *fsm.State
 	// Protocol returns that of a worker's session with this master.
 	Protocol func(workerID string) (protocol int, connected bool)
+	// LacksReadOnlyMounts reports whether a worker's session with this master has that flag of clusterpb.Hello.
+	LacksReadOnlyMounts func(workerID string) bool
 	// ForeignDirs returns the directories that users cannot use, because they belong to another account.
 	ForeignDirs func(ctx context.Context, users []string) []*clusterpb.UpgradeItem
 }
@@ -46,8 +48,27 @@ func (u *Upgrader) Refusals(s *fsm.State) (refusals []*clusterpb.UpgradeItem) {
 			refusals = append(refusals, olderWorkerRefusal(w))
 		}
 	}
-	directories := itemsOf(pinning.DirectoryChoices(s), clusterpb.UpgradeItem_REFUSAL)
+	choices := pinning.DirectoryChoices(s)
+	if u.cannotProtectTables(s) {
+		choices = append(choices, pinning.UnprotectedSchedules(s, u.Settings)...)
+	}
+	directories := itemsOf(choices, clusterpb.UpgradeItem_REFUSAL)
 	return slices.Concat(refusals, users.UpgradeRefusals(s, u.Settings.Auth, now()), directories)
+}
+
+// cannotProtectTables reports whether no worker can protect a notebook directory, although some can run jobs.
+func (u *Upgrader) cannotProtectTables(s *fsm.State) bool {
+	hasWorkers := false
+	for w := range s.Workers() {
+		if w.Kind != fsm.WorkerFiresteel || w.State == fsm.WorkerDead {
+			continue
+		}
+		if !u.LacksReadOnlyMounts(w.ID) {
+			return false
+		}
+		hasWorkers = true
+	}
+	return hasWorkers
 }
 
 // isOlder reports whether a worker may have an earlier protocol. Without a session, as just after a failover, only its

@@ -44,3 +44,10 @@ func (m *Manager) Protocol(workerID string) (protocol int, connected bool) {
 	}
 	return session.protocol, true
 }
+
+// LacksReadOnlyMounts reports whether a worker has told this leader that it cannot protect a notebook directory.
+func (m *Manager) LacksReadOnlyMounts(workerID string) bool {
+	conn, _ := m.deps.Dispatcher.Conn(workerID)
+	session, ok := conn.(*goWorkerConn)
+	return ok && session.lacksReadOnlyMounts
+}

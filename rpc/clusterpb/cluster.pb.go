@@ -3743,6 +3743,8 @@ type Hello struct {
 	Version string `protobuf:"bytes,19,opt,name=version,proto3" json:"version,omitempty"`
 	// The version of the messages that it understands: rpc.Protocol. Workers of 0.10.0 and earlier send none.
 	Protocol uint32 `protobuf:"varint,21,opt,name=protocol,proto3" json:"protocol,omitempty"`
+	// It cannot protect the tables in a notebook directory from a job that runs there.
+	LacksReadOnlyMounts bool `protobuf:"varint,610,opt,name=lacks_read_only_mounts,json=lacksReadOnlyMounts,proto3" json:"lacks_read_only_mounts,omitempty"`
 	// Of its machine, with the domain if that is known. Commands accept it in place of the id.
 	Hostname string `protobuf:"bytes,20,opt,name=hostname,proto3" json:"hostname,omitempty"`
 	// What queues and applications can require of it.
@@ -3937,6 +3939,13 @@ func (x *Hello) GetProtocol() uint32 {
 		return x.Protocol
 	}
 	return 0
+}
+
+func (x *Hello) GetLacksReadOnlyMounts() bool {
+	if x != nil {
+		return x.LacksReadOnlyMounts
+	}
+	return false
 }
 
 func (x *Hello) GetHostname() string {
@@ -8026,7 +8035,7 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\rinstallations\x18_ \x01(\v2#.firesteel.cluster.v1.InstallationsH\x00R\rinstallations\x12Q\n" +
 	"\x10no_shuffle_files\x18\xb4\x01 \x01(\v2$.firesteel.cluster.v1.NoShuffleFilesH\x00R\x0enoShuffleFiles\x12?\n" +
 	"\astorage\x18\xc8\x01 \x01(\v2\".firesteel.cluster.v1.StorageReplyH\x00R\astorageB\t\n" +
-	"\amessage\"\xb7\f\n" +
+	"\amessage\"\xed\f\n" +
 	"\x05Hello\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x12\n" +
@@ -8049,7 +8058,8 @@ const file_rpc_clusterpb_cluster_proto_rawDesc = "" +
 	"\n" +
 	"cluster_id\x18\x12 \x01(\tR\tclusterId\x12\x18\n" +
 	"\aversion\x18\x13 \x01(\tR\aversion\x12\x1a\n" +
-	"\bprotocol\x18\x15 \x01(\rR\bprotocol\x12\x1a\n" +
+	"\bprotocol\x18\x15 \x01(\rR\bprotocol\x124\n" +
+	"\x16lacks_read_only_mounts\x18\xe2\x04 \x01(\bR\x13lacksReadOnlyMounts\x12\x1a\n" +
 	"\bhostname\x18\x14 \x01(\tR\bhostname\x12\x16\n" +
 	"\x06labels\x18- \x03(\tR\x06labels\x12%\n" +
 	"\x0eisolates_users\x18P \x01(\bR\risolatesUsers\x12+\n" +

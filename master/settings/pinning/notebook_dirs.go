@@ -9,7 +9,9 @@ import (
 	"github.com/firesteel/firesteel/fsm"
 	"github.com/firesteel/firesteel/internal/config"
 	"github.com/firesteel/firesteel/internal/config/appconf"
+	"github.com/firesteel/firesteel/internal/job/dependents"
 	"github.com/firesteel/firesteel/internal/job/driverspec"
+	"github.com/firesteel/firesteel/internal/job/jobconf"
 	"github.com/firesteel/firesteel/internal/storage"
 	"github.com/firesteel/firesteel/lib/shell"
 )
@@ -59,6 +61,24 @@ func DirectoryChoices(s *fsm.State) (choices []fsm.UpgradeChange) {
 	for sc := range s.Schedules() {
 		if text := directoryChoice(sc); text != "" && !s.OwnerRemoved(sc) {
 			choices = append(choices, scheduleChange(sc.Key, "Schedule "+sc.Key.String()+" "+text+updateFile))
+		}
+	}
+	return choices
+}
+
+// UnprotectedSchedules is DirectoryChoices for a cluster whose workers cannot protect a private catalog from the
+// schedules in its directory.
+func UnprotectedSchedules(s *fsm.State, master *config.Master) (choices []fsm.UpgradeChange) {
+	if s.Format() >= fsm.OwnDirsFormat {
+		return nil
+	}
+	for sc := range s.Schedules() {
+		usesPrivateCatalog := dependents.NextCatalog(s, jobconf.SiteOf(s, master), sc).Name == ""
+		if usesNotebookDir(sc) && usesPrivateCatalog && !s.OwnerRemoved(sc) {
+			text := fmt.Sprintf("Schedule %s runs in %s, and no worker is privileged enough to protect the tables "+
+				"there from its script, so its runs are rejected. To continue, %s.", sc.Key, notebookPlace(sc),
+				howToMove(sc))
+			choices = append(choices, scheduleChange(sc.Key, text+updateFile))
 		}
 	}
 	return choices
