@@ -97,6 +97,10 @@ print("ADDED", spark.range(0, 1, 1, 1).select(listed("id")).first()[0])
 print("DAYS", spark.read.text("data/history").count(), os.path.exists("data/scratch"), open("attempts").read())
 os.chdir("data")
 try:
+    spark.readStream.format("rate").load().writeStream.format("noop").start(checkpointLocation="state")
+except BaseException as error:
+    print("CHECKPOINT", str(error)[:50])
+try:
     if sys.argv[1] == "write":
         spark.sql("SELECT 'b'").write.mode("overwrite").text("history")
     else:
@@ -128,7 +132,7 @@ func TestTasksFindTheProjectAndSparkRejectsPathsAfterChdir(t *testing.T) {
 		}
 		const failure = "Relative path has two locations: "
 		l.expect(run("19", "write"), "GROSS 119 119 True\n", "ADDED write.new\n", "DAYS 1 False x\n",
-			failure+`"history" is rejected`)
+			"CHECKPOINT "+failure+`"state`, failure+`"history" is rejected`)
 		l.expect(run("7", "stream"), "GROSS 107 107 True\n", "ADDED stream.new write.new\n", "DAYS 2 False xx\n",
 			failure+`"history/*" is rejected`)
 	}

@@ -8,10 +8,12 @@ directories, and a link to each file in the job directory. A task thus reads wha
 from __future__ import annotations
 
 import contextlib
+import importlib
 import os
 import sys
 from importlib import machinery
 from types import ModuleType
+from typing import Any
 
 
 class Links:
@@ -67,15 +69,32 @@ class Links:
                 if os.readlink(os.path.join(own, entry)) == os.path.join(of_job, entry):
                     os.remove(os.path.join(own, entry))
 
-    def refresh(self) -> None:
+    def refresh(self, stage: int | None) -> None:
         """Links the data again for the first task of a stage, because a script changes files between its stages."""
-        pyspark = sys.modules.get("pyspark")
-        task = pyspark.TaskContext.get() if pyspark and hasattr(pyspark, "TaskContext") else None
-        stage = task.stageId() if task else None
-        if stage is None or stage != self.stage:
+        if stage is None or stage != self.stage:  # PySpark 3 does not know the stage yet
             for name in self.data_directories:
                 self.link(name)
             self.stage = stage
+
+
+class WorkerHook:
+    """Refreshes the links before each task, once the process turns out to be a worker of PySpark."""
+
+    def __init__(self, links: Links) -> None:
+        self.links = links
+
+    def find_spec(self, name: str, *_: object) -> None:
+        if name != "pyspark.worker":
+            return
+        context_class = importlib.import_module("pyspark.taskcontext").TaskContext
+        set_context = context_class._setTaskContext
+
+        def begin_task(context: Any) -> None:
+            set_context(context)
+            if context is not None:
+                self.links.refresh(context.stageId())
+
+        context_class._setTaskContext = staticmethod(begin_task)
 
 
 class TaskFinder(machinery.FileFinder):
@@ -103,11 +122,6 @@ class TaskFinder(machinery.FileFinder):
         is_of_project = os.path.exists(os.path.join(self.links.archive, os.path.relpath(spec.origin, self.path)))
         return None if is_of_project and os.path.islink(spec.origin) else spec
 
-    def invalidate_caches(self) -> None:
-        """PySpark calls it before each task."""
-        super().invalidate_caches()
-        self.links.refresh()
-
 
 def link(archive: str, project: str) -> None:
     """Links the files that an unpacked archive in the working directory has to their places in the project."""
@@ -124,5 +138,6 @@ def link(archive: str, project: str) -> None:
             raise ImportError("not the directory of the tasks")
         return TaskFinder(path, links)
 
+    sys.meta_path.insert(0, WorkerHook(links))
     sys.path_hooks.insert(0, find_in)
     sys.path_importer_cache.clear()

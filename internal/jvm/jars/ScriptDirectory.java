@@ -68,6 +68,7 @@ public final class ScriptDirectory {
       Path next = left ? ELSEWHERE : base;
       base = left ? local.getWorkingDirectory() : null;
       local.setWorkingDirectory(next);
+      System.setProperty("user.dir", next.toUri().getPath()); // for Hadoop's FileContext, which checkpoints use
     } catch (IOException e) {
       throw new UncheckedIOException("base of relative paths not changed", e);
     }
