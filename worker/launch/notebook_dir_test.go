@@ -113,6 +113,7 @@ func TestFreshJobIsRejectedForAFileOfTheNotebooks(t *testing.T) {
 		`open(sys.argv[1], mode="a")`:                                         {path: "sales.csv"},
 		`frame.to_csv("./sales.csv", mode="a")`:                               {path: "sales.csv"},
 		`p = pathlib.Path("last_id.txt"); p.exists(); p.write_text("")`:       {path: "last_id.txt"},
+		`p = pathlib.Path("last_id.txt"); p.write_text(str(p.exists()))`:      {path: "last_id.txt"},
 		`sqlite3.connect(os.path.join("state", "db.sqlite"))`:                 {path: "state/db.sqlite"},
 		`os.makedirs("inbox"); spark.readStream.csv("inbox")`:                 {path: "inbox"},
 		`spark.read.option("a", "b").csv("inbox/*.csv")`:                      {path: "inbox/*.csv"},

@@ -43,6 +43,7 @@ class Kind(enum.Enum):
 class Use(NamedTuple):
     path: str
     kind: Kind
+    # The end of its call, which follows the calls among its arguments.
     position: tuple[int, int]
     # The innermost function; None outside of any.
     scope: ast.AST | None
@@ -136,7 +137,9 @@ class Script:
                 continue
             if kind := self.kind_of(node, path):
                 functions = (outer for outer in self.ancestors(node) if isinstance(outer, ast.FunctionDef))
-                yield Use(os.path.normpath(path), kind, (node.lineno, node.col_offset), next(functions, None))
+                call = next((outer for outer in self.ancestors(node) if isinstance(outer, ast.Call)), node)
+                end = (call.end_lineno or 0, call.end_col_offset or 0)
+                yield Use(os.path.normpath(path), kind, end, next(functions, None))
 
     def is_part(self, node: ast.expr) -> bool:
         """Reports whether a text only goes into another one, or into a variable whose uses are known."""

@@ -20,6 +20,7 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.regex.Matcher;
 import org.apache.commons.lang3.reflect.MethodUtils;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.spark.sql.SparkSession;
@@ -41,6 +42,7 @@ final class StreamRecord {
   private static final String DIRECTORY = "firesteel.streams.dir";
   /** The parent of the lasting job directories. */
   private static final String JOBS = "@jobs";
+  private static final String BEFORE_RELATIVE_PATH = "(?!/|\\w+:|null[,\\]])";
   /** The options that say what a source reads. */
   private static final List<String> INPUT_OPTIONS = Arrays.asList("path", "subscribe", "subscribePattern", "assign");
   private static final List<String> LOCAL_FILE_SYSTEMS =
@@ -79,8 +81,9 @@ final class StreamRecord {
     // Each lasting directory has a record, because their queries may be different ones.
     String query = digest(sourcesDigest + "\n" + sinkDigest + "\n" + (isLasting(base) ? base : ""));
     StreamRecord record = new StreamRecord(Paths.get(System.getProperty(DIRECTORY), digest(name), query));
-    record.sources = sources;
-    record.sink = sink;
+    String prefix = "$0" + Matcher.quoteReplacement(base + "/");
+    record.sources = sources.replaceAll("path=" + BEFORE_RELATIVE_PATH, prefix);
+    record.sink = sink.replaceFirst("^(File|Delta)Sink\\[" + BEFORE_RELATIVE_PATH, prefix);
     record.values.setProperty("checkpoint", checkpoint.toString());
     record.values.setProperty("base", isRelative ? base.toString() : "/");
     record.values.setProperty("directory", base.toString());
