@@ -65,7 +65,7 @@ func TestFilesInTheNotebookDirectorySurviveAnUpgrade(t *testing.T) {
 	s.expectMatch(ana, "! clusterctl submit --connect count.py cron.txt clean", `lacks "cron.txt".*--job-dir @notebook`)
 	s.expectMatch(ana, "clusterctl submit --connect --job-dir @notebook count.py cron.txt clean", "RUN 2\n")
 	s.expectMatch(ana, "touch done; clusterctl storage cp done storage:~/default/; clusterctl logs --follow "+running,
-		"RATES 7\n")
+		"RATES 7")
 	ana.Output("while clusterctl storage ls storage:~/default | grep -E 'rates.txt|wait.py'; do sleep 0.2; done")
 	s.expectMatch(ana, "clusterctl storage ls storage:~/default/spark-warehouse/t", "part-0")
 }
