@@ -8,6 +8,7 @@ import (
 
 // Files beside siteCustomize. Their modules say what they do.
 const (
+	// jobPathsFile sets FIRESTEEL_SCRIPT, by which it recognizes the children of a script.
 	jobPathsFile    = "firesteel_job_paths.py"
 	scriptPathsFile = "firesteel_script_paths.py"
 	taskFilesFile   = "firesteel_task_files.py"

@@ -117,7 +117,6 @@ func TestFreshJobIsRejectedForAFileOfTheNotebooks(t *testing.T) {
 		`sqlite3.connect(os.path.join("state", "db.sqlite"))`:                 {path: "state/db.sqlite"},
 		`os.makedirs("inbox"); spark.readStream.csv("inbox")`:                 {path: "inbox"},
 		`spark.read.option("a", "b").csv("inbox/*.csv")`:                      {path: "inbox/*.csv"},
-		`open("%s.csv" % "sales")`:                                            {path: "sales.csv", printed: "started\n"},
 		`(pathlib.Path(__file__).resolve().parent / "last_id.txt").exists()`:  {path: "last_id.txt"},
 		`parser.add_argument("--state", default="last_id.txt")`:               {path: "last_id.txt"},
 		`base = "inbox"; load(f"{base}/a.csv")`:                               {path: "inbox/a.csv"},
@@ -128,6 +127,8 @@ func TestFreshJobIsRejectedForAFileOfTheNotebooks(t *testing.T) {
 		`import glob; glob.glob("inbox/*.csv")`:                               {path: "inbox/*.csv"},
 		`name: str = "last_id.txt"; config.read(name)`:                        {path: "last_id.txt"},
 		"try: open('last_id.txt')\nexcept OSError: open('last_id.txt', 'w')":  {path: "last_id.txt"},
+
+		`open("%s.csv" % "sales")`: {path: "sales.csv", printed: "started\n"},
 
 		`import glob; open("own.csv", "w"); glob.glob("*.csv")`:                                        {},
 		`lambda: (plot.savefig("sales.csv"), print("last_id.txt"), os.path.join(os.sep, "sales.csv"))`: {},

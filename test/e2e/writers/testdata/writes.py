@@ -141,9 +141,11 @@ assert "/work/state on h2" in error_of(lambda: load("state", 4))
 
 def copy_in(job_dir: str, sink: str) -> None:
     """Runs a stream as a job with a directory would."""
-    base = context._jvm.org.apache.hadoop.fs.Path(f"{here}/storage/users/ana/{job_dir}")
+    jvm = context._jvm
+    assert jvm
+    base = jvm.org.apache.hadoop.fs.Path(f"{here}/storage/users/ana/{job_dir}")
     base.getFileSystem(context._jsc.hadoopConfiguration()).setWorkingDirectory(base)
-    context._jvm.System.setProperty("user.dir", base.toString())
+    jvm.System.setProperty("user.dir", base.toString())
     writer = spark.readStream.schema("id BIGINT").parquet(f"{here}/inbox").writeStream.trigger(availableNow=True)
     writer.start(sink, "delta", checkpointLocation="position").awaitTermination()
 
